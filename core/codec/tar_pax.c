@@ -192,7 +192,8 @@ int tar_pax_finish(struct arena *a, struct tar_entry *e, const struct tar_pax *p
 		(void)set_pax_attribute(a, e, name, value); /* the name is valid */
 	}
 	access = map_get(&e->attributes, slice_of(tar_acl_kinds[0].attribute));
-	if (access) /* bsdtar puts the group's own rights into the mode */
+	/* take the mode from the ACL: bsdtar stores the group's rights in the mode, not the mask */
+	if (access)
 		e->mode = tar_acl_mode(*access, e->mode);
 	return 0;
 }

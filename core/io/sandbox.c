@@ -102,8 +102,8 @@ enum {
 	MAY_READ = MAY_READ_FILE | 1 << 3, /* also folders */
 	MAY_UNLINK = 1 << 5,
 	MAY_SYMLINK = 1 << 12,
-	/* All rights of Landlock version 2. Version 1 refuses this set, and would allow no link
-	 * between folders. */
+	/* All rights of Landlock version 2. A kernel with version 1 refuses this set, and is left
+	 * without Landlock: that version allows no link between folders. */
 	MAY_ALL = (1 << 14) - 1,
 };
 
@@ -162,7 +162,7 @@ struct rule {
 	uint16_t call;
 	uint16_t rights;
 	uint8_t arg;
-	int8_t mask; /* the sign fills the upper 24 bits */
+	int8_t mask; /* sign-extended to 32 bits, so -1 compares the whole argument */
 	uint8_t value;
 };
 
@@ -265,7 +265,8 @@ static const struct rule rules[] = {
 	{ .call = CREATE_RULESET, NARROW },
 	{ .call = ADD_RULE, NARROW },
 	{ .call = RESTRICT_SELF, NARROW },
-#ifdef SYS_mmap2 /* 32 bits: other calls have the wide offsets, times and ids */
+/* 32-bit systems have separate calls for 64-bit offsets and times, and for 32-bit ids */
+#ifdef SYS_mmap2
 	{ SYS_mmap2, ANY, 2, PROT_EXEC, 0 },
 	CALL(clock_gettime64, ANY),
 	CALL(clock_gettime32, ANY),

@@ -51,8 +51,9 @@ pid_t spawn_start(const struct spawn_program *p, struct errmsg *msg);
 [[nodiscard]] int spawn_replace(const struct spawn_program *p, struct errmsg *msg);
 
 struct spawn_copy {
-	/* Closes all descriptors above 2 but those in `kept`, so that other nodes notice at once
-	 * when the parent ends. */
+	/* Closes all descriptors above 2 but those in `kept`. Otherwise the copy would keep the
+	 * parent's connections open, and other nodes would not notice at once when the parent
+	 * ends. */
 	bool closes_others;
 	int kept[2]; /* descriptors to keep open; a number below 3 means none */
 	bool has_own_session; /* goes to the background: the terminal's signals do not reach it */

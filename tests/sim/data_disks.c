@@ -5,7 +5,7 @@
 struct data_image {
 	struct content *volumes;
 	struct content_copy *copies;
-	const char **folders; /* of the copies */
+	const char **folders; /* the folder name of each copy */
 	size_t volume_count, copy_count;
 	uint64_t at_us;
 };

@@ -20,7 +20,7 @@ enum habit {
 	HABIT_SET_BACK,
 	HABIT_HIDE,
 	HABIT_IN_PLACE,
-	HABIT_FOLDER, /* `single` keeps a folder instead of its volume */
+	HABIT_FOLDER, /* the service `single` keeps its data in a folder instead of a volume */
 	HABIT_RENAME,
 	HABIT_SLOW_STOPS,
 	HABIT_HUNG_STOPS, /* only in half of the runs with slow stops */

@@ -13,7 +13,8 @@
 #include "applets/lib/model/same_path.h"
 
 #define TUN_OPTION "--device /dev/net/tun"
-/* Engines mount a container's /proc/sys read-only. */
+/* Engines mount a container's /proc/sys read-only, so the host's settings are mounted at
+ * NET_MOUNT. */
 #define NET_SETTINGS "/proc/sys/net"
 #define NET_MOUNT    "/host-net"
 

@@ -19,7 +19,7 @@ void in_image_check(struct problems *found);
 /* Adds the missing options to the findings of `doctor` (problems_write). Removes the findings that
  * those options cause, because they would wrongly advise changing the host. */
 void in_image_explain(struct buf *found);
-/* As service_manager_list_jobs, with the host's systemctl. ERR_NOT_FOUND: the container sees no
- * systemd. */
+/* Starts the host's systemctl to list systemd's jobs, like service_manager_list_jobs. Returns
+ * ERR_NOT_FOUND if the container sees no systemd. */
 pid_t in_image_list_jobs(const struct loop *l, int output);
 #endif

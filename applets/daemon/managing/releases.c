@@ -241,7 +241,8 @@ static void look_up_new_image(struct release *r)
 		const struct service *s =
 			state_find_name(state, OBJECT_SERVICE, chosen.items[i].key);
 
-		/* Without a digest, the image may be a local one. */
+		/* Require the registry only if the service's present image has a digest: an image
+		 * without one may exist only locally. */
 		r->needs_registry |=
 			strchr(s->spec.task_template.container_spec->image, '@') != NULL;
 	}

@@ -17,7 +17,7 @@
 struct request_job {
 	bool takes_spool, sweeps;
 	struct effect_requests page; /* the page to read; its id is 0 if there is none */
-	bool has_stored, has_files; /* results, as are the following */
+	bool has_stored, has_files; /* the job's results begin here */
 	struct event_requests answer;
 	struct buf frames;
 	struct errmsg write_error, read_error;
@@ -112,7 +112,7 @@ static void prepare_request_job(struct request_keeper *k)
 		list_request_spaces(k);
 	*job = (struct request_job){ .takes_spool = k->is_spool_due, .sweeps = k->is_sweep_due };
 	k->is_spool_due = k->is_sweep_due = false;
-	buf_init(&job->frames, SIZE_MAX / 2); /* a page has a limit */
+	buf_init(&job->frames, SIZE_MAX / 2); /* a page limits its own size */
 	if (k->pages.len) {
 		memcpy(&job->page, k->pages.data, sizeof(job->page));
 		buf_consume(&k->pages, sizeof(job->page));
@@ -193,7 +193,7 @@ struct request_keeper *request_keeper_new(struct working *working, const char *n
 	name_request_folder(working->config, k->folder);
 	k->store.folder = k->folder;
 	k->has_files = access(k->folder, F_OK) == 0;
-	buf_init(&k->pages, SIZE_MAX / 2); /* the worker limits its logs */
+	buf_init(&k->pages, SIZE_MAX / 2); /* the worker limits how many pages wait */
 	background_init(&k->thread, working->loop, run_request_job, on_request_job_done, k);
 	k->thread.is_apart = 1;
 	k->watch = (struct file_watch){ .call = on_spool_change, .context = k };
@@ -213,7 +213,7 @@ void request_keeper_free(struct request_keeper *k)
 	k->job = (struct request_job){ .takes_spool = !k->is_wiped };
 	/* the list of projects may be outdated, so treat none as removed */
 	k->store.is_complete = false;
-	(void)run_request_job(k); /* it has no errors */
+	(void)run_request_job(k); /* errors go into the job, not the result */
 	request_store_done(&k->store);
 	buf_done(&k->pages);
 	mem_free(k);

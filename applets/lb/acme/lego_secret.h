@@ -13,7 +13,7 @@
 	"or name an image of lego 5, with 'swarmbox secret rotate'"
 
 struct lego_secret {
-	const char *provider; /* lego's code for it */
+	const char *provider; /* lego's name for the DNS provider */
 	const char *image;
 	struct strings options; /* for `lego run`, as lego 5 spells them */
 	struct restic_credentials lines;

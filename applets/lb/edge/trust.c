@@ -44,7 +44,8 @@ static int read_authorities(struct lb_app *app, const char *name, struct web_tru
 	err = lb_read_secret(app, name, 0, &pem, msg);
 	buf_wipe(&app->keyring);
 	if (err == 0)
-		web_trust_add_system(trust, buf_slice(&pem)); /* also a backend's own certificate */
+		/* the secret may hold a backend's own certificate, too */
+		web_trust_add_system(trust, buf_slice(&pem));
 	if (err == 0 && web_trust_is_empty(trust))
 		err = errmsg_set(msg, ERR_INVALID, "%s: has no certificate in PEM", name);
 	buf_wipe(&pem);

@@ -29,7 +29,7 @@ struct lb_login {
 	void (*wake)(void *context); /* announces the result */
 	void *context;
 	char password[PASSWORD_MAX + 1], hash[PASSWORD_HASH_MAX + 1];
-	int is_decoy; /* the user does not exist; private from here on */
+	int is_decoy; /* the user does not exist; this and the following fields are private */
 	uint8_t digest[SHA256_LEN];
 	uint64_t turn;
 	struct lb_login *next;

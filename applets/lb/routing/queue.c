@@ -2,7 +2,9 @@
  * a task that is stopping may still answer the requests that it received earlier. */
 #include "applets/lb/routing/queue.h"
 
-enum { LIMIT_LOOK_MS = 250 }; /* a change of backend-limit wakes no waiter */
+/* How often a waiter checks backend-limit again, because a change of that setting wakes no
+ * waiter. */
+enum { LIMIT_LOOK_MS = 250 };
 
 void queue_wake(const struct lb_pool *p)
 {
@@ -169,7 +171,7 @@ static enum queue_outcome give_up_waiter(const struct lb_pool *p, const struct l
 enum queue_turn {
 	TURN_PICK,
 	TURN_HOLD,
-	TURN_WAIT, /* behind others, while the pool is not absent */
+	TURN_WAIT, /* wait in the queue, although the pool has backends */
 	TURN_GIVE_UP,
 	TURN_FOREIGN, /* the route that admitted the request is gone */
 };
@@ -218,7 +220,8 @@ static struct lb_backend *pick_for_waiter(struct lb_pool *p, struct lb_waiter *w
 {
 	struct lb_queue *q = &p->queue;
 
-	/* Backends that have failed before get another chance. */
+	/* Let the request use backends that have failed so far, if this is its first attempt or it
+	 * has been held. */
 	if (!w->has_tried || (w->is_queued && w->counted_bytes))
 		r->since = p->failures;
 	r->limit = q->returned_ms ? limit_of_recovery(q, r->now_ms) : 0;

@@ -26,7 +26,7 @@
 
 enum {
 	QUEUE_RETRY_MS = 50,
-	QUEUE_FIRST_BATCH = 4, /* Python's servers have a backlog of 5 */
+	QUEUE_FIRST_BATCH = 4, /* stays below the listen backlog of Python's servers, which is 5 */
 	QUEUE_DOUBLING_MS = 400,
 	/* after this many doublings, a backend may receive all held requests */
 	QUEUE_DOUBLINGS = 12,
@@ -64,7 +64,8 @@ struct lb_waiter {
 	void *context;
 	uint32_t bytes; /* the memory that the request may use while it waits */
 	bool waits_at_limit; /* wait if the backends have reached backend-limit */
-	bool may_be_held; /* no backend has failed at the request itself */
+	/* may wait for a backend to return; false once a backend has failed on this request */
+	bool may_be_held;
 
 	bool is_queued; /* this and the next three fields are read-only for callers */
 	/* this attempt tests whether the pool's backends are back: see queue_note_return */

@@ -56,7 +56,8 @@ void placement_notes_warn_lifted(struct cli *cli, const struct objects *all, con
 	}
 }
 
-/* was, is: the service's placement before and after a move. */
+/* Warns if a move has left the service behind, or has taken it off a node that it needs. `was` and
+ * `is` are its placement before and after the move. */
 static void warn_of_move(struct cli *cli, const char *name, const struct json *was,
 			 const struct json *is, const struct strings *told)
 {

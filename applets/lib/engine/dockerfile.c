@@ -312,7 +312,9 @@ int dockerfile_check(struct slice text, const char *target, enum dockerfile_buil
 		else if (feature.len && is_needed)
 			err = errmsg_set(msg, ERR_UNSUPPORTED, "line %u of the Dockerfile has %.*s",
 					 line, SLICE_SHOWN(feature));
-		(void)skip_heredocs(&r, words); /* if this fails, all stages are already needed */
+		/* after a failure here, find_needed_stages has already marked all stages as
+		 * needed */
+		(void)skip_heredocs(&r, words);
 		if (!slice_is_nocase(slice_word(&words), "from"))
 			continue;
 		if (is_last_stage)

@@ -99,9 +99,11 @@ static void add_own_address(struct arena *a, struct list *needs, const struct ne
 	needs_add(a, needs, need);
 }
 
-/* Only a host with a task in a network can reach that network's addresses. So the services in the
- * host's network all share the name "address:NETWORK", and a service with a fixed address gets a
- * name below it. Two services with fixed addresses are not tied to each other by this alone. */
+/* Adds the needs that come from fixed addresses. Only a host with a task in a network can reach
+ * that network's addresses. So all services with `network_mode: host` get a need named
+ * "address:NETWORK", and a service with a fixed address gets a need with a name below that one,
+ * which puts them on one host. This alone does not tie two services with fixed addresses to each
+ * other. */
 void needs_add_of_addresses(struct arena *a, struct list *needs,
 			    const struct needs_project *project, const struct service_spec *spec)
 {

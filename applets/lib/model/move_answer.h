@@ -17,9 +17,10 @@ struct need_answer {
 struct move_answer {
 	struct strings projects; /* the projects that share data, and so move together */
 	const char *node_id, *host; /* the target */
-	const char *from; /* the data's previous host; "" if there is no data, or if it moves */
+	/* the data's previous host; "" if there is no data, or if a move is already under way */
+	const char *from;
 	struct list needs; /* struct need_answer */
-	struct strings services, volumes; /* names of what moves */
+	struct strings services, volumes; /* the names of the services and volumes that move */
 	int is_deployed; /* the project has services; else the request chooses its first host */
 	int is_unchanged; /* nothing moves */
 	/* The target has old data that may have newer writes, and keeps it. Also set when a single

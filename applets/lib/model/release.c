@@ -119,7 +119,8 @@ static enum release_step decide_move(const struct release_entry *e, const char *
 		return decide_unedited_move(e, at_path, at_from);
 	if (!keeps)
 		return RELEASE_CONFLICT;
-	/* The host's edit moves to the new path, unless that path has yet another content. */
+	/* The file was edited on the host, so carry the edit to the new path. A file at the new
+	 * path that equals neither the edit nor the new release's file is an obstacle. */
 	if (release_is_same(at_path, at_from))
 		return RELEASE_LEAVE;
 	return !at_path || release_is_same(at_path, e->next) ? RELEASE_CARRY : RELEASE_OBSTACLE;

@@ -18,9 +18,10 @@
 
 enum {
 	RELEASE_FILES_MAX = 10000, /* files and folders of one project */
-	RELEASE_NAMES_MAX = 1 << 20, /* bytes of their paths, together */
+	RELEASE_NAMES_MAX = 1 << 20, /* the total bytes of a project's file paths */
 	RELEASE_BYTES_MAX = 1 << 30,
-	/* also covers removed files, and the binds themselves */
+	/* the entries of one job: the release's files, the removed files, and the binds
+	 * themselves */
 	RELEASE_ENTRIES_MAX = 3 * RELEASE_FILES_MAX,
 	RELEASE_BLOCK = 64 << 10,
 };
@@ -31,7 +32,9 @@ enum {
 
 enum release_news {
 	RELEASE_WOULD_CHANGE = 'c', /* from a check: the entry needs a change, but no bytes */
-	RELEASE_HAS_REPLACED = 'r', /* the host's content is set aside, or stays at `from` */
+	/* the release has replaced a file that was edited on the host; the edit is set aside, or
+	 * stays at `from` */
+	RELEASE_HAS_REPLACED = 'r',
 };
 
 /* The first letter of a digest. Except for a folder, a hash follows. */
@@ -43,7 +46,8 @@ enum release_kind {
 };
 
 #define RELEASE_OF_FOLDER "d"
-#define RELEASE_OF_OTHER  "?" /* on the host: a special file, or a path through a link or a file */
+/* the digest of a special file on the host, or of a path that leads through a link or a file */
+#define RELEASE_OF_OTHER "?"
 
 struct release_head {
 	uint64_t count; /* the number of entries */
@@ -57,7 +61,8 @@ struct release_head {
 struct release_entry {
 	const char *name; /* for messages: "./Caddyfile" */
 	const char *path; /* relative to the project's folder in PROJECTS_FOLDER */
-	/* for a check: the folder of the job that contains `path`, in place of the project's */
+	/* only in a check: the checkout's folder that `path` is relative to, instead of the
+	 * project's folder */
 	const char *root;
 	/* Where tasks have had the file so far, if not at `path`: a path below the project's folder
 	 * in PROJECTS_FOLDER, or one of the host paths that the job may read. */
@@ -70,7 +75,8 @@ struct release_entry {
 	int has_bytes;
 	/* the file was at `path`; if it is missing now, it was deleted on the host */
 	int was_there;
-	const char *earlier; /* digests that count like `last`, separated by blanks; or NULL */
+	/* the file's digests in earlier releases, separated by blanks; or NULL */
+	const char *earlier;
 	const char *top; /* the path of the whole bind, if the release wins a conflict; or NULL */
 };
 

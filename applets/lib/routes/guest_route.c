@@ -254,7 +254,8 @@ static enum guest_line classify_guest_line(const struct adaptation *adaptation,
 {
 	if (is_imposed(adaptation, l->key))
 		return GUEST_LINE_YIELDS;
-	/* Such lines add up, so a line that both routes have must not count twice. */
+	/* Settings of this kind add up, so drop the later route's line if the first route has the
+	 * same one: it must not count twice. */
 	if (is_family_of(l->key, RESTRICTION_ADDS_UP) &&
 	    has_route_line(&adaptation->owners, l->value))
 		return GUEST_LINE_YIELDS;

@@ -25,7 +25,8 @@ struct state;
 					     const struct level_need *need);
 /* Returns why a binary of that level must not be a manager of this swarm, or NULL if it may. */
 [[nodiscard]] const char *level_rise_excludes(const struct api_context *context, uint32_t level);
-/* Returns true if that manager is connected, but its binary is too old to work with this one. */
+/* Returns true if the manager m is connected, but its binary's level is below the swarm's level or
+ * LEVEL_OLDEST. */
 bool level_rise_is_behind(const struct api_context *context, const struct api_manager *m);
 /* Returns the message for users if --hold-level keeps the swarm at a level that is too low for this
  * binary (migrate_is_held). */

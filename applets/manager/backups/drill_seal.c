@@ -106,7 +106,8 @@ static const char *explain_hook(const struct seal_look *x, const struct hook *h,
 	const struct seal_look own = { x->arena, x->state, &step, step.spec.container_spec };
 
 	if (!own.container)
-		return nullptr; /* its node cannot create it either */
+		/* the node cannot create this hook's container either, so it never runs */
+		return nullptr;
 	const char *why = explain_privileges(&own);
 
 	return why ? why : explain_log_driver(&own);
@@ -256,7 +257,9 @@ static const char *explain_volume(const struct seal_look *x, const struct mount 
 				    title);
 	const enum content_origin origin = find_exact_origin(x->state, name);
 
-	/* The drill's engine creates any other volume in its own store. */
+	/* Refuse a volume with data that the drill has not restored, or that may have such data in
+	 * a host's folder. Any other volume is safe, because the drill's engine creates it in its
+	 * own store. */
 	if (origin == CONTENT_KEPT || (origin == CONTENT_UNKNOWN && storage.device))
 		return explain_unfilled(x, title);
 	return nullptr;

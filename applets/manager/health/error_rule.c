@@ -143,7 +143,8 @@ static const char *blame_stack_revision(struct call *c, const struct service *s,
 		/* the newest revision is itself a rollback, so do not advise another one */
 		return blame;
 	if (release != newest && !has_task_of_errors(state, r))
-		return blame; /* the later release has yet to show whether it fails, too */
+		/* advise no rollback: a later release may already have fixed the errors */
+		return blame;
 	if (release != newest)
 		return arena_printf(a, "%s. To choose a revision to roll back to, see '%s'", blame,
 				    word_stack_command(a, s, "history"));

@@ -149,7 +149,8 @@ const struct revision *release_scope_find_origin(const struct state *s, const st
 						 &now->spec :
 						 now->previous_spec;
 
-	/* Scaling may have overwritten the previous spec. */
+	/* A scaling may have overwritten the previous spec with the released one. The version that
+	 * ran before is then unknown. */
 	if (ran && !difference_is_release(ran, &released->spec))
 		ran = nullptr;
 	for (const struct revision *e = revisions_next(s, r->stack, 0);

@@ -49,7 +49,7 @@ struct evaluation {
 	const char *failure, *wait;
 	/* name of a service that has failed after the rollout -> the message */
 	struct labels culprits;
-	const struct route_records *routes; /* the leader's; may be NULL */
+	const struct route_records *routes; /* the leader's records of the routes; may be NULL */
 };
 
 /* One dependency of a service: an element of its start_after, as "NAME" or "NAME:completed". */
@@ -148,7 +148,8 @@ static bool has_kept_running(const struct evaluation *x, const struct service *s
 	return false;
 }
 
-/* Returns true if an update leaves this task of an earlier spec, as on a paused node. */
+/* Returns true if no update will replace t, a task of an earlier spec: the update has ended, or t
+ * belongs to a global service and its node is not ready and active. */
 static bool is_left_behind(const struct evaluation *x, const struct service *s,
 			   const struct task *t)
 {
@@ -175,8 +176,9 @@ static enum refusal_stage judge_port(const struct evaluation *x, const struct se
 	return REFUSAL_AWAITED;
 }
 
-/* Returns true if a user has stopped the replica after the deploy, which only hides that it cannot
- * run. Stopping a service never turns a failed revision into a success. */
+/* Returns true if a user has stopped the replica after the deploy, while it was pending or failing,
+ * or its revision had failed. Such a stop only hides the problem, and must not turn the revision
+ * into a success. */
 static bool was_stopped_in_trouble(const struct evaluation *x, const struct condition *c)
 {
 	return c->is == SLOT_STOPPED &&
@@ -214,7 +216,9 @@ static void tally_slot(struct evaluation *x, const struct service *s, const stru
 	if (was_stopped_in_trouble(x, c)) {
 		n->unfinished++;
 		n->error = "stopped before it was ready";
-		x->is_working = 1; /* a failure might cause a rollback, which undoes the stop */
+		/* keep waiting: a failed revision might be rolled back, which would undo the user's
+		 * stop */
+		x->is_working = 1;
 		return;
 	}
 	if (needs_no_container(c) || (is_ready && has_kept_running(x, s, c))) {
@@ -407,7 +411,8 @@ static const struct service *find_judged_service(const struct evaluation *x,
 	/* A scheduled job does not run with its deploy. */
 	if (s->job_status && settings_of_service(&s->spec).schedule.is_set)
 		return nullptr;
-	/* A rollback also resumes a service whose own rollback has paused. */
+	/* If r is a rollback, check each service that it has touched. That includes a service whose
+	 * own paused rollback r has resumed. */
 	if (r->restores && s->meta.updated_at >= r->meta.created_at)
 		return s;
 	if (strings_have(&r->excused, s->spec.name))
@@ -517,7 +522,8 @@ static struct bake_status find_bake_status(const struct evaluation *x, const str
 	const int is_undone = s->update_status && !s->previous_spec &&
 			      s->update_status->state >= UPDATE_ROLLBACK_STARTED;
 
-	/* A step before the next deploy may have changed the spec, too. */
+	/* The spec differs from the revision's. That is a failure only if the service was rolled
+	 * back: a command may also have changed the spec in preparation for the next deploy. */
 	if (difference_is_release(&wanted->spec, &s->spec))
 		return (struct bake_status){ .failure = is_undone ? "its update was rolled back" :
 								    NULL };
@@ -913,13 +919,15 @@ static enum revision_work choose_revision_work(const struct rollout_watch *w, co
 	/* An earlier revision changes here only if services that have made it fail recover. */
 	if (!is_newest && !r->culprits.count)
 		return WORK_NONE;
-	/* Such revisions are evaluated at most once a second (begin_look). */
+	/* A revision that may need evaluations for a long time gets at most one a second
+	 * (begin_look). */
 	if (may_stay_open(r) && w->baking_due_ns)
 		return WORK_POSTPONED;
 	return is_newest ? WORK_JUDGE : WORK_CHECK_RECOVERY;
 }
 
-/* Returns the number of services that it has judged. Sets *failed if r must be undone now. */
+/* Evaluates revision r if that is due. Returns the number of services that were checked. Sets
+ * *failed if r must be rolled back now. */
 static uint32_t look_at_revision(const struct rollout_watch *w, struct pass *pass,
 				 const struct revision *r, const struct revision **failed)
 {

@@ -116,7 +116,8 @@ static bool is_loading_fetch(const struct offsite_job *job)
 	return job->order.verb == RESTIC_FETCH && job->order.parts.count && part->command;
 }
 
-/* Adds a record for each run. A job that is dropped here is started again by its restore. */
+/* Adds a record for each backup run of 0.4, for one repository per call. Also drops the jobs that
+ * cannot continue; a restore starts its dropped job again. */
 static void record_offsite_runs(struct pass *pass)
 {
 	const struct offsite_plan *plan = repository_plan(pass->state);
@@ -133,7 +134,7 @@ static void record_offsite_runs(struct pass *pass)
 		if (model_equal(&repository_table, stored, r))
 			continue;
 		txn_put(pass->txn, OBJECT_REPOSITORY, r);
-		return; /* one repository may fill half of the transaction */
+		return; /* one repository per pass, because it may fill half of the transaction */
 	}
 }
 
@@ -147,7 +148,8 @@ static int64_t find_accepted_time(const struct repository *r)
 	/* A recovery has taken the destination over without recording what it found. */
 	if (plan->is_recovered && r->checked_at < plan->run_at)
 		return plan->ended_at;
-	/* The error may be about another swarm's backups, which the next check must find again. */
+	/* After an error, accept only the backups up to the last check. The error may be about
+	 * another swarm's backups, which the next check must find again. */
 	if (r->err || r->checked_at > plan->run_at)
 		return r->checked_at;
 	return plan->run_at;

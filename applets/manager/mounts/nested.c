@@ -58,7 +58,8 @@ static bool are_of_one_project(const struct volume *a, const struct volume *b)
 	return a->key && b->key && strncmp(a->key, b->key, strcspn(a->key, ":") + 1) == 0;
 }
 
-/* Returns true if the outer folder has taken the inner one's data along. */
+/* Returns true if the outer folder has moved away from the inner folder's home, and has taken the
+ * inner folder's data along. */
 static bool is_carried_off(const struct volume *inner, const struct volume *outer)
 {
 	return are_of_one_project(inner, outer) && outer->generation > inner->generation &&

@@ -126,7 +126,7 @@ static struct labels find_files(struct arena *a, const struct state *s, const ch
 
 		for (uint32_t i = 0; i < persistent.count; i++)
 			*folders = strings_with(a, folders, persistent.items[i].key);
-		if (!files.count) /* a revision that names no files */
+		if (!files.count) /* the revision lists no files, so take those of every service */
 			add_gained(a, NULL, now, &gained);
 		else if (old)
 			add_gained(a, old, now, &gained);

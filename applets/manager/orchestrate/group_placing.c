@@ -280,8 +280,8 @@ static const char *find_data_node(const struct joining *j, int *is_clear)
 	return node_id;
 }
 
-/* Returns true if the task has its service's current spec, for which the group's main services
- * choose their node. */
+/* Returns true if the task has its service's current spec. The group's main services choose their
+ * node by the current specs, so another spec may not fit there. */
 static bool has_current_spec(const struct joining *j)
 {
 	const struct service_pass sc = { .turn = j->all->turn,

@@ -80,7 +80,8 @@ bool in_place_slot_needs_task(struct service_pass *sc, const struct slot *slot)
 		return true;
 	if (!desired)
 		return false;
-	/* A program that must not run twice may already have been started by this request. */
+	/* Create no task if the lost task may already have carried out this start, and its program
+	 * must not run twice. */
 	if (may_have_carried_out(last, desired))
 		return false;
 	/* No new task is needed if the request to start is older than the last task, or if that
@@ -204,7 +205,8 @@ static bool takes_desired_state(struct service_pass *sc, const struct slot *slot
 	/* The task has it already. */
 	if (in_place_newer_state(t->wish, desired) == t->wish)
 		return false;
-	/* A task of an earlier spec may not restart in place. */
+	/* Only a task that restarts in place takes desired states, and a task of an earlier spec
+	 * may lack that setting. */
 	if (!in_place_is_set(&t->spec))
 		return false;
 	if (!is_desired_state_due(sc, slot, desired, t))
@@ -215,7 +217,8 @@ static bool takes_desired_state(struct service_pass *sc, const struct slot *slot
 	return desired->kind != DESIRED_RESTART || take_restart_turn(sc, t, desired);
 }
 
-/* Fills in what the node of t needs to know to restart it. */
+/* Sets the fields of `changed`, the new version of t, that its node needs to restart the container
+ * by itself. */
 static void update_restart_rules(struct service_pass *sc, const struct task *t,
 				 struct task *changed)
 {

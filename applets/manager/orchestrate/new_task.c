@@ -30,8 +30,8 @@ static bool stays_behind(struct service_pass *sc, const struct slot *slot)
 {
 	const struct update_status *status = sc->service->update_status;
 	bool is_behind = slot->count && task_is_dirty(sc, slot->tasks[0]);
-	/* Scaling resumes a paused update. So a new replica also counts as new if its first task
-	 * has tried the new spec and was rejected. */
+	/* A replica counts as new if it has no task yet, or if its task was rejected. Scaling
+	 * resumes a paused update, so an added replica's first task may have tried the new spec. */
 	const int is_new = !slot->count || slot->tasks[0]->status.state == TASK_REJECTED;
 
 	if (!(status && status->state == UPDATE_PAUSED) && !start_order_update(sc))

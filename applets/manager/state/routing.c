@@ -84,7 +84,8 @@ static void share_all_configs(struct arena *a, const struct state *s, const char
 		if (!config)
 			err = errmsg_set(&shared->fault, ERR_NOT_FOUND,
 					 "config %.80s does not exist: create it", name);
-		else if (bytes > TRAEFIK_FILE_BYTES_MAX + 2) /* with the padding of base64 */
+		/* + 2, because `bytes` includes base64's padding */
+		else if (bytes > TRAEFIK_FILE_BYTES_MAX + 2)
 			err = errmsg_set(&shared->fault, ERR_LIMIT,
 					 "the configs have more than 256 KiB: remove their routers "
 					 "and comments");

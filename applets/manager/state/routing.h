@@ -1,4 +1,4 @@
-/* routing.h - what a service's routes take from the rest of the swarm. Pure. */
+/* routing.h - finds the swarm-wide settings and Traefik definitions that routes use. Pure. */
 #ifndef SB_APPLETS_MANAGER_STATE_ROUTING_H
 #define SB_APPLETS_MANAGER_STATE_ROUTING_H
 #include "applets/manager/state/state.h"
@@ -14,8 +14,9 @@ struct routing_draft {
 	struct strings notes; /* result: the parts of the configs that have no effect */
 };
 
-/* Returns the default certificate and what services and configs define, in a; nothing points into
- * the state. changed: replaces or adds the service with its id; may be NULL. */
+/* Returns the default certificate, and the Traefik definitions, such as middlewares, from all
+ * services and configs. The result is in a, and nothing points into the state. `changed` replaces
+ * or adds the service with its id, and may be NULL. */
 const struct traefik_shared *routing_shared(struct arena *a, const struct state *s,
 					    const struct service *changed);
 /* Works like routing_shared, for the state as a request would change it. */

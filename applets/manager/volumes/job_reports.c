@@ -34,9 +34,9 @@ static void note_room(struct job_reports *all, struct slice key, enum peer_room 
 	(void)map_set(&all->full, key, saved); /* there was no old value */
 }
 
-/* Lets the nodes that were full try to store a copy again. They do not count as having enough room:
- * such a node would then replace a copy's node that only lacks the room for a failover, at the
- * price of a whole new copy. */
+/* Lets the nodes that were full try to store a copy again, by rating them ROOM_FOR_COPY. With
+ * ROOM_ENOUGH, such a node would be preferred to a node that holds the copy and only lacks the room
+ * to unpack it, which would cost a whole new copy. */
 static void readmit_full_nodes(struct job_reports *all)
 {
 	for (struct map_entry *e = map_first(&all->full); e; e = map_next(e))
@@ -53,8 +53,8 @@ void job_reports_add(struct job_reports *all, const char *id, const char *node_i
 	struct job_report *last =
 		map_set(&all->last, write_key(key, id, node_id, r->is_draft), saved);
 
-	/* The state may not have the last report yet, so keep its version counter (step) when a
-	 * later attempt fails. */
+	/* The swarm's state may not include the previous report yet. So if a later attempt has
+	 * failed, keep the previous report's version counter (step). */
 	if (last && r->causes && last->generation == r->generation && last->step > r->step)
 		saved->step = last->step;
 	/* A failure must not hide the report of a complete copy. The next attempt reports the

@@ -17,12 +17,12 @@ struct job_report {
 
 /* How much disk space a node has lately had for a failover copy, from the most to the least. */
 enum peer_room {
-	ROOM_ENOUGH, /* or nothing is known */
-	ROOM_FOR_COPY, /* it could not unpack its copy, or was full some time ago */
+	ROOM_ENOUGH, /* the node has enough space, or has reported nothing */
+	ROOM_FOR_COPY, /* the node could not unpack its copy, or was full some time ago */
 	ROOM_NONE,
 };
 
-/* Begins zeroed. */
+/* The nodes' last reports. Zero it before use. */
 struct job_reports {
 	/* "ID NODE-ID" -> struct job_report; private, like all members. The first copy of a move
 	 * (its draft) has a key of its own, because the same node may report a failover copy at the
@@ -37,7 +37,7 @@ void job_reports_done(struct job_reports *all);
  * the job or, after a success, no room for a failover. */
 void job_reports_add(struct job_reports *all, const char *id, const char *node_id,
 		     const struct job_report *r, int is_full, int64_t wall_ns);
-/* Deletes all reports about that id. */
+/* Deletes all nodes' reports about the volume or task `id`. */
 void job_reports_forget(struct job_reports *all, const char *id);
 /* Deletes what is known of the nodes' room for a volume that has been removed. */
 void job_reports_forget_room(struct job_reports *all, const char *id);
@@ -48,8 +48,8 @@ const struct job_report *job_reports_get(const struct job_reports *all, const ch
 /* Works like job_reports_get, for a volume and its current generation. */
 const struct job_report *job_reports_find(const struct job_reports *all, const struct volume *v,
 					  const char *node_id);
-/* Works like job_reports_find, for a move's draft (its first copy), which the other two functions
- * never return. */
+/* Works like job_reports_find, for a move's draft (its first copy). job_reports_get and
+ * job_reports_find never return the report of a draft. */
 const struct job_report *job_reports_find_draft(const struct job_reports *all,
 						const struct volume *v, const char *node_id);
 enum peer_room job_reports_room(const struct job_reports *all, const struct volume *v,

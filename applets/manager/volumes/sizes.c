@@ -12,7 +12,8 @@ struct volume_size {
 
 struct node_sizes {
 	struct map known, coming; /* name -> struct volume_size */
-	struct map contents, coming_contents; /* name and ending -> struct session_content */
+	/* key_of_content -> struct session_content, for replaced contents */
+	struct map contents, coming_contents;
 	struct map logs, coming_logs; /* a stack's name -> struct volume_size, in stored_bytes */
 	int is_asked;
 	uint64_t asked_ms, rests_until_ms;

@@ -38,7 +38,8 @@ bool sizes_is_awaited(const struct sizes *s, const char *node_id, uint64_t now_m
 bool sizes_is_recent(const struct sizes *s, const char *node_id, uint64_t now_ms);
 /* Returns the last size that the node has reported, in bytes; -1 if it is not known. */
 int64_t sizes_find(const struct sizes *s, const char *node_id, const char *name);
-/* Returns the bytes of the volume's copies on that node, and of content beside the volume. */
+/* Returns the bytes of the volume's failover copies on the node, and of the replaced contents that
+ * are kept beside the volume. */
 int64_t sizes_find_stored(const struct sizes *s, const char *node_id, const char *name);
 /* Returns the part of sizes_find_stored that the volume's replaced contents (old data) take. */
 uint64_t sizes_find_former(const struct sizes *s, const char *node_id, const char *name);

@@ -11,7 +11,8 @@
 bool network_diff_exists(const struct json *have, const struct network_spec *want);
 /* Returns a restricting setting that the file wants and the network lacks, or NULL. */
 const char *network_diff_restriction(const struct json *have, const struct network_spec *want);
-/* Returns the wanted setting without which a project cannot share the network, in a; or NULL. */
+/* Returns a setting that the file wants and the existing network lacks, if that keeps a project
+ * from sharing the network; else NULL. The text is in a. */
 const char *network_diff_for_sharing(struct arena *a, const struct json *have,
 				     const struct network_spec *want);
 #endif

@@ -68,7 +68,8 @@ int network_mode_attach(struct loader *l, const struct yaml *service, struct ser
 					  "\"network_mode\" restricts, but a stack's services "
 					  "share no network: deploy with " LOAD_COMPOSE_UP);
 	if (shares_is_reference(node))
-		return check_shared_network(l, service); /* shares.c does the rest */
+		/* shares.c applies a reference to another service */
+		return check_shared_network(l, service);
 	if (err == 0 && *mode) {
 		err = attach_by_mode(l, service, mode, spec);
 	} else if (err == 0) {

@@ -104,7 +104,8 @@ static bool is_network_targeted(const struct task *t, const char *id)
 	return false;
 }
 
-/* Old engines set only the first network's MAC address. */
+/* Sets each attachment's driver options and MAC address. An attachment with a MAC address goes
+ * first, because old engines set only the first network's MAC address. */
 static void read_interface_options(struct worker_task *t, struct network_attachment *all,
 				   uint32_t count, int has_ingress)
 {

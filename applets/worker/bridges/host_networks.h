@@ -35,8 +35,9 @@ void host_networks_reply(struct bridges *bridges, const struct event_engine_repl
 void host_networks_attach(struct worker_task *t);
 /* Fills what depends on the network's driver, or on the engine. */
 void host_networks_describe(const struct bridges *bridges, struct network_attachment *n);
-/* Completes the attachments for a request to create the container. That may contain only the first
- * network, so a network without dns gets the gateway of another. */
+/* Completes the task's network attachments before its container is created. The request to create
+ * it may contain only the first network, so a first network without a gateway for DNS gets the
+ * gateway of another. */
 void host_networks_complete(const struct bridges *bridges, struct worker_task *t);
 /* Announces a started container's addresses in the LANs of its direct networks. Hosts and switches
  * there may still associate an address with another node. */

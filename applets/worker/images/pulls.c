@@ -14,7 +14,8 @@
 enum {
 	REVIEW_BUSY_MS = 1000, /* the review interval while an attempt runs or a problem is open */
 	REVIEW_IDLE_MS = 60000,
-	/* A failing task's replacement may go to another node, and return later. */
+	/* How long the record of an unwanted pull is kept. A failing task's replacement may go to
+	 * another node, and a later one may return here. */
 	FORGET_MS = 3 * PULLS_AGAIN_MAX_MS,
 	ARCHITECTURE_SIZE = 16,
 	SPEC_TEXT_MAX = 2 * DOCKER_BODY_MAX,
@@ -25,7 +26,8 @@ enum pull_step {
 	STEP_LOOK, /* inspects the engine's image */
 	STEP_PROVE, /* asks the registry for that image by its digest */
 	STEP_PULL,
-	STEP_NOTE, /* inspects the result: for its processor, and to spare the next proof */
+	/* inspects the pulled image: notes its processor, and its id to skip the next STEP_PROVE */
+	STEP_NOTE,
 	/* adds our tag for the digest, which stays when the name moves to another image */
 	STEP_MARK_DIGEST,
 	STEP_MARK, /* adds our tag for the image's name */
@@ -35,7 +37,7 @@ struct pull {
 	struct arena arena; /* owns image */
 	const char *image;
 	struct buf login; /* only during an attempt */
-	/* the status of this step's attempt with the login, or 0 if none has ended */
+	/* the HTTP status with which this step has failed with the registry login, or 0 */
 	int refusal_status;
 	struct errmsg refusal;
 	struct buf asked; /* the image name that the current step uses */
@@ -44,11 +46,12 @@ struct pull {
 	struct lines lines;
 	struct errmsg error; /* the error found in the answer so far */
 	int is_owed; /* pull the tag even if the engine has it */
-	int must_replace; /* is_owed, for the running attempt */
-	/* ticks; `answered` is the `began` of the last attempt that ended */
+	int must_replace; /* the value of is_owed for the running attempt */
+	/* values of pulls.ticks; `answered` is the `began` of the last attempt that ended */
 	uint64_t began, answered, ended;
-	uint64_t silent_ms; /* when tasks stop waiting; 0: the registry has answered */
-	int is_ours; /* the swarm prunes images, and no user has brought this name here */
+	uint64_t silent_ms; /* when tasks stop waiting for the registry, or 0 if it has answered */
+	/* the swarm prunes images, and this image is missing or was pulled by swarmbox */
+	int is_ours;
 	int is_silent;
 	enum image_origin origin; /* the image's origin at the last STEP_LOOK */
 	char pulled_id[OWN_TAG_SIZE];
@@ -58,14 +61,14 @@ struct pull {
 	unsigned failures; /* consecutive failed attempts */
 	struct errmsg why; /* why the last attempt failed */
 	uint64_t due_ms, wanted_ms;
-	uint64_t missed_ms; /* like wanted_ms, but only by tasks without a container */
-	int is_lacking, is_outdated; /* it has set PROBLEM_IMAGE, or PROBLEM_PULL */
+	uint64_t missed_ms; /* when a task without a container last wanted the image */
+	int is_lacking, is_outdated; /* this pull has raised PROBLEM_IMAGE, or PROBLEM_PULL */
 };
 
 struct pull_service {
 	uint64_t spec_version;
 	uint8_t digest[SHA256_LEN]; /* of the tasks' specification */
-	uint64_t arrived; /* tick */
+	uint64_t arrived; /* the value of pulls.ticks when this specification arrived */
 	int is_served;
 	uint64_t wanted_ms;
 };
@@ -76,7 +79,8 @@ static void review_within(struct pulls *pulls, uint64_t ms)
 		pulls->review_ms = pulls->step->now_ms + ms;
 }
 
-/* Leaves out the placement, because changing it does not replace tasks that may stay. */
+/* Hashes the task's spec without its placement, because a changed placement does not replace the
+ * tasks that still fit their node. */
 static void digest_task_spec(const struct task *t, uint8_t digest[SHA256_LEN])
 {
 	struct task_spec spec = t->spec;
@@ -257,7 +261,9 @@ static void note_failed_pull(struct pulls *pulls, struct pull *p, const char *wh
 	errmsg_set(&p->why, 0, "%s", why);
 	p->due_ms = pulls->step->now_ms +
 		    worker_backoff(pulls->step, p->failures++, PULLS_AGAIN_MS, PULLS_AGAIN_MAX_MS);
-	/* The origin is unknown if the engine has failed to describe the image this time. */
+	/* Report a failed pull only for an image that is, or may be, from a registry. Keep an open
+	 * problem, too: the origin is unknown if the engine has failed to describe the image this
+	 * time. */
 	if (p->origin != IMAGE_PULLED && p->origin != IMAGE_UNSURE && !p->is_outdated)
 		return;
 	clear_pull_problems(pulls, p);
@@ -555,7 +561,8 @@ static bool review_pull(struct pulls *pulls, struct pull *p)
 		return pulls->step->now_ms - p->wanted_ms >= FORGET_MS;
 	}
 	if (p->is_lacking && p->missed_ms != pulls->step->now_ms)
-		clear_pull_problems(pulls, p); /* the task that lacked it has left this node */
+		/* the task that lacked the image has left this node */
+		clear_pull_problems(pulls, p);
 	if (p->silent_ms > pulls->step->now_ms) {
 		review_within(pulls, p->silent_ms - pulls->step->now_ms);
 	} else if (p->silent_ms && !p->is_silent) {
@@ -666,8 +673,8 @@ void pulls_compare(struct pulls *pulls, struct worker_task *t, const char *archi
 		deny_for_processor(pulls, t);
 }
 
-/* An image that has run here is admitted again, because an image may declare the wrong
- * processor. */
+/* Accepts an image for a foreign processor if it has already run here, because an image may declare
+ * the wrong processor. */
 void pulls_admit(struct pulls *pulls, struct worker_task *t, const char *architecture)
 {
 	const char *own = pulls->engine->description.platform.architecture;

@@ -21,9 +21,9 @@ enum {
 	 * tag. */
 	PULLS_SILENT_MS = 5000,
 	PULLS_AGAIN_MS = 10000, /* the wait after a failure; it doubles with each further failure */
-	PULLS_AGAIN_MAX_MS = 60000, /* the longest such wait */
-	/* After so many failed questions, about five minutes, an image of unknown origin is left
-	 * alone: the host may have no network at all. */
+	PULLS_AGAIN_MAX_MS = 60000, /* the longest wait after a failure */
+	/* After this many failed lookups in the registry, which take about five minutes, the node
+	 * stops asking about an image of unknown origin: the host may have no network at all. */
 	PULLS_DOUBTS_MAX = 9,
 };
 

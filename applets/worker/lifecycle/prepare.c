@@ -1,8 +1,9 @@
 /* Gets what a task needs before its container can be created. See lifecycle.h.
  *
- * Each prerequisite answers ready, wait or fail. To wait, it first asks a lower part or the
- * engine, and the task runs again when there is news. Those parts only note their news in the task:
- * prepare_go alone chooses the next step. */
+ * Each prerequisite, such as the image or a network, answers ready, wait or fail. Before it waits,
+ * it asks the engine or another module of the worker, and the task runs again when the answer
+ * arrives. Those modules only store their answer in the task: prepare_go alone chooses the next
+ * step. */
 #include "applets/worker/lifecycle/lifecycle.h"
 #include <assert.h>
 #include "applets/lib/engine/podman.h"
@@ -123,7 +124,8 @@ static enum readiness need_volumes(struct lifecycle *life, struct worker_task *t
 		return NEED_IS_READY;
 	if (volume_transfers_hold_task(life->duties, t) ||
 	    group_members_hold_task(life->tasks, t)) {
-		t->mounts_ready = 0; /* a job or a prune may remove a volume meanwhile */
+		/* start over: a job or a prune may remove a volume during the wait */
+		t->mounts_ready = 0;
 		return NEED_WAITS;
 	}
 	const struct mount *m = next_early_volume(life, t);
@@ -185,7 +187,8 @@ void prepare_begin(struct lifecycle *life, struct worker_task *t, enum need firs
 void prepare_go(struct lifecycle *life, struct worker_task *t)
 {
 	assert(t->phase == PHASE_PREPARE && t->spec && !t->call);
-	if (t->writing_files) /* files that are being written cannot be removed yet */
+	/* wait for the task's files to be written: a stop could not remove them yet */
+	if (t->writing_files)
 		return;
 	if (task_must_stop(t) && !t->is_denied) {
 		container_end_as_asked(life, t);
@@ -206,7 +209,7 @@ void prepare_go(struct lifecycle *life, struct worker_task *t)
 		task_to(life->tasks, t, t->has_stale_network ? PHASE_CONNECT : PHASE_READY);
 	} else {
 		lifecycle_create(life,
-				 t); /* in this step, so that no job can take a volume in between */
+				 t); /* at once, so that no job takes a volume after the checks */
 	}
 }
 

@@ -36,7 +36,7 @@ enum {
 	TCP_FLAGS = 13, /* offsets in a TCP header */
 	TCP_SYN = 0x02,
 	TCP_RESET_ACK = 0x14,
-	USED_MAX = 4096, /* all peers that are probed, and their expired elements */
+	USED_MAX = 4096, /* the size of the set `used`: all probed nodes, and expired elements */
 	REFUSED_MAX = 8192,
 	REFUSED_MS = 5000, /* clients repeat a SYN after 1 s, some after 3 */
 };
@@ -201,7 +201,8 @@ static void add_stranger_guard(struct target to, const char *chain, uint32_t hoo
 		nft_rule_next(&rule, chain);
 	}
 	match_overlay(&rule);
-	if (hook == NF_INET_FORWARD) { /* this host may be the router of another swarm */
+	/* drop only packets to our nodes: this host may be the router of another swarm */
+	if (hook == NF_INET_FORWARD) {
 		nft_address(&rule, NFT_DESTINATION, NFT_REG_1);
 		nft_lookup(&rule, &plane_sets[SET_NODES], NFT_REG_1, 0);
 	}
@@ -217,7 +218,8 @@ static void add_translation(struct target to, const char *chain, struct nft_hook
 	struct nft_rule rule;
 
 	begin_chain(&rule, to, chain, hook);
-	/* No packet from these addresses can be forwarded, so lb relays them. */
+	/* Do not translate packets from IPv6 link-local or loopback addresses. They cannot be
+	 * forwarded, so lb relays these connections. */
 	if (to.table.family == IP_V6) {
 		nft_in_subnet(&rule, NFT_SOURCE, &(struct ip_subnet){ { { 0xfe, 0x80 } }, 10 });
 		nft_verdict(&rule, NF_ACCEPT);
@@ -257,7 +259,8 @@ static void add_translation(struct target to, const char *chain, struct nft_hook
 
 /* Replaces the source address by the node's address in the network in three cases: for a task that
  * reaches itself, whose answers would otherwise not leave it; for 127.0.0.1, which cannot leave the
- * node; and for the tasks of the set "astray". */
+ * node; and for other nodes' tasks whose answers would not return through this node (the set
+ * "astray"). */
 static void add_masquerade(struct target to)
 {
 	struct nft_rule rule;
@@ -293,7 +296,7 @@ static void begin_refusal(struct nft_rule *rule, struct target to, const char *c
 			  struct nft_hook hook)
 {
 	nft_add_chain(to.out, to.table, chain, &hook);
-	if (hook.hook == NF_INET_FORWARD) { /* before any rule that accepts */
+	if (hook.hook == NF_INET_FORWARD) { /* these rules must precede any rule that accepts */
 		forwarding_add_after_routing(to.out, to.table, chain);
 		oversize_add(to.out, to.table, chain);
 	}

@@ -108,7 +108,7 @@ void status_log_text(const struct worker_session *session, uint64_t id, enum log
 
 void status_output(const struct worker_session *session, struct session_output *output)
 {
-	if (session->is_up) /* the report has one part */
+	if (session->is_up) /* this report always fits into one message */
 		(void)send_report(session, &(struct session_report){ .output = output });
 }
 

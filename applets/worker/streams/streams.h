@@ -1,7 +1,7 @@
-/* streams.h - bytes that pass the session: logs, commands, archives and a new binary. Pure.
+/* streams.h - data that flows through the node's session with a manager. Pure.
  *
- * No stream outlives its session. Calls step_context.h, engine/, session/, tasks/ and
- * transfers/writers.c. */
+ * The streams are logs, commands, archives and a new binary. No stream outlives its session. Calls
+ * step_context.h, engine/, session/, tasks/ and transfers/writers.c. */
 #ifndef SB_APPLETS_WORKER_STREAMS_H
 #define SB_APPLETS_WORKER_STREAMS_H
 #include "applets/worker/tasks/tasks.h"
@@ -17,7 +17,8 @@ struct log_streams {
 	const struct worker_session *session;
 	struct worker_tasks *tasks;
 	struct map all; /* log streams by id, as 8 bytes big-endian */
-	struct map flows; /* flows by id, in the same form */
+	/* struct log_flow, the flow control of one client's logs; keyed like `all` */
+	struct map flows;
 	uint64_t pages; /* the number of request log pages that the node has asked for */
 };
 

@@ -1,8 +1,9 @@
 /* restartable.h - what a node knows of a container that it may start again. Pure.
  *
- * Such a task outlives its container's runs (model/in_place.h), and so must outlive the daemon,
- * too. The managers store `run`, and give it to the node's next daemon. Each report is a write on
- * all managers, so a container that keeps changing has a budget of reports.
+ * The task of such a container outlives the container's runs (model/in_place.h), and so must
+ * outlive the daemon, too. The node reports the container's state (struct task_run) to the
+ * managers, who give it back after a restart of the daemon. Each report is a write on all managers,
+ * so the reports about a container that keeps changing are rate-limited.
  *
  * lifecycle/restarts.h decides about stops and starts. */
 #ifndef SB_APPLETS_WORKER_TASKS_RESTARTABLE_H
@@ -11,7 +12,7 @@
 #include "docker/logmux.h"
 #include "applets/lib/model/hooks.h"
 
-#define HOOK_ID_ENDING "-hook" /* after the task's id, in a pre_start's container */
+#define HOOK_ID_ENDING "-hook" /* appended to the task's id for the container of a pre_start step */
 
 /* Why a container's last run is over. */
 enum end_kind {
@@ -69,7 +70,8 @@ struct early_check {
 
 struct restart_state {
 	int is_in_place; /* the task's spec asks for restarts in place */
-	int is_given_up; /* the managers replace the task, although the node may restart it alone */
+	/* the node no longer restarts the task by itself, and lets the managers replace it */
+	int is_given_up;
 	struct task_run run;
 	struct errmsg health_output, hook_error;
 	uint64_t hook_error_serial; /* the serial of the desired state when hook_error was set */
@@ -79,10 +81,11 @@ struct restart_state {
 	enum end_kind halt; /* why the node is stopping the container without ending the task */
 	int is_fenced; /* a copy may take over: neither the container nor a hook may run */
 	int64_t fence_grace_ns; /* the longest time for the stop of a fenced container */
-	int is_watched; /* the engine's events have covered its run since the last inspection */
+	/* no engine event about the container was missed since its last inspection */
+	int is_watched;
 	int is_paused; /* the container was paused at the last inspection */
 	int is_signalled; /* an event has reported a stop signal since the last start */
-	int is_killed; /* the last such signal was SIGKILL */
+	int is_killed; /* the last reported stop signal was SIGKILL */
 	/* when an event reported the container's end, or 0 if none has since the last start */
 	uint64_t died_ms;
 	uint64_t due_ms; /* the time of the next start */

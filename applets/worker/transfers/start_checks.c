@@ -62,8 +62,9 @@ void start_checks_ended(struct duties *duties, struct transfer_assignment *assig
 			const struct event_transfer_done *ev)
 {
 	struct worker_task *t = task_get(duties->tasks, slice_of(assignment->what->task_id));
-	/* Wait if the data may return. Otherwise the managers replace the task, without blaming
-	 * it. */
+	/* After a failed check, the task waits if the volume's data may return or no manager is
+	 * reachable. Otherwise the managers replace the task, without counting that as its
+	 * failure. */
 	int waits = ev->err == ERR_NO_VOLUME || session_is_alone(duties->session) ||
 		    duties->session->is_recalled;
 
@@ -152,7 +153,7 @@ static void fence_task(struct duties *duties, struct transfer_assignment *assign
 	}
 	if (!t->restart.is_fenced)
 		worker_retry_at(duties->step, duties->step->now_ms);
-	t->restart.is_fenced = 1; /* until the next assignment */
+	t->restart.is_fenced = 1; /* until the managers next send this node its tasks */
 	t->restart.fence_grace_ns = (int64_t)quarter_ms * MS_NS;
 	if (!t->spec) { /* lifecycle.c stops the container; the next assignment starts it again */
 		if (t->running)
@@ -196,7 +197,8 @@ void start_checks_pump(struct duties *duties, struct transfer_assignment *assign
 		return;
 	}
 	if (assignment->is_for_files)
-		assignment->due_ms = 0; /* the pause after a job for files must not delay a start */
+		/* the retry delay of a job that only copies release files must not delay a start */
+		assignment->due_ms = 0;
 	if (!assignment->is_over || assignment->is_passed ||
 	    (start_checks_is_first(duties, assignment) &&
 	     !volume_report_is_heard(duties->volumes, &x->volumes, assignment->checked_id)))

@@ -61,7 +61,7 @@ static bool gives_newest_up(struct judge *j, const struct history *h, struct sli
 	if (http_query_bool(query, "warnings"))
 		return false;
 	if (!h->is_followed || consent_is_given(h))
-		return true; /* any host may be the home by now */
+		return true; /* the judge does not know which host is the home now */
 	if (node)
 		return (node & h->holders) != 0;
 	return kept != h->holders || h->lost_us;
@@ -230,7 +230,8 @@ static uint64_t find_loss_begin_us(const struct judge *j, const struct history *
 	    home->down_us + ACTION_US > begin_us)
 		begin_us = home->down_us;
 	if (judge_data(j, h->home, h) && judge_is_steady(j, h->home, SECOND_US))
-		return begin_us; /* no fault has replaced that data, but the swarm itself */
+		/* the home is healthy and has data, so the swarm itself has replaced it */
+		return begin_us;
 	for (struct map_entry *e = map_first(&j->histories); e; e = map_next(e)) {
 		const struct history *other = e->value;
 
@@ -264,7 +265,8 @@ static void watch_holders(struct judge *j, struct history *h)
 		h->lost_us = is_lost ? find_loss_begin_us(j, h) : 0;
 	if (is_removed)
 		grant_removal(j, h);
-	/* After another loss, the home may be any machine. */
+	/* After a permitted loss, the judge cannot tell which machine is the home until a task
+	 * writes there, so count the home as unfit. */
 	is_unfit |= consent_is_given(h) && !judge_writer(j, h->home, h);
 	if ((is_lost || is_unfit) && is_wait_limited(j, h))
 		grant_permit(j, h, PERMIT_WAITED, 0);

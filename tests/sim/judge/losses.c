@@ -257,7 +257,8 @@ void losses_start(struct judge *j, struct history *h, int machine, const struct 
 
 /* ---- between the starts ---- */
 
-/* Data from before the first task counts from the moment that its node can have reported it. */
+/* Notes when a machine has data from before the volume's first task. The swarm must respect such
+ * data only from the moment at which the node can have reported it. */
 static void watch_earlier_data(struct judge *j, struct history *h, int machine)
 {
 	const uint64_t now_us = j->world->now_us, filled_us = h->filled_us[machine];

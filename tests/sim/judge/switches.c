@@ -6,7 +6,8 @@
 #include <string.h>
 #include "private.h"
 
-#define LEAVE_US (300 * SECOND_US) /* docs/reference/nodes.md */
+/* how long a drained task may serve without a healthy replacement (docs/reference/nodes.md) */
+#define LEAVE_US (300 * SECOND_US)
 
 /* Returns true if only an update or a drain can be the reason for c's stop. */
 static bool was_left_in_peace(const struct judge *j, int machine, const struct container *c)

@@ -297,7 +297,8 @@ TEST(a_dumped_database_returns_on_a_node_that_fits_only_later)
 
 	n->spec.labels = labels_with(&s->arena, &n->spec.labels, "disk", "fast");
 	state->time_ns += 60 * SECOND_NS;
-	repository_find(state, "service-wiki")->job->node_id = "another"; /* a node has one job */
+	/* free the node, which runs only one job at a time */
+	repository_find(state, "service-wiki")->job->node_id = "another";
 	settle_offsite_loop(s, n);
 	const struct offsite_job *job = repository_find(state, "service-db")->job;
 

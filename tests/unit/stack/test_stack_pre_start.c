@@ -230,7 +230,8 @@ TEST(a_tag_in_a_pre_start_step_takes_away_what_it_would_inherit)
 	arena_done(&a);
 }
 
-/* Another label would replace the service's containers. */
+/* The hooks' label must keep its text, because a changed label would replace the service's
+ * containers. */
 TEST(a_pre_start_step_that_only_inherits_keeps_the_label_of_the_oldest_level)
 {
 	struct arena a;

@@ -247,7 +247,8 @@ static int remove_stale_locks(struct restic_client *repository)
 static void begin_locking_run(struct restic_client *repository)
 {
 	if (faccessat(repository->own_folder_fd, "own/busy", F_OK, 0) == 0)
-		(void)remove_stale_locks(repository); /* the next run reports a failure */
+		/* the next restic run reports a lock that stays */
+		(void)remove_stale_locks(repository);
 	const int busy_fd =
 		job_check(openat(repository->own_folder_fd, "own/busy", O_WRONLY | O_CREAT, 0600),
 			  repository->job->folder);
@@ -319,7 +320,7 @@ struct restic_report restic_client_run(struct restic_client *repository, const c
 	int status = run_restic_once(repository, p, words, more);
 
 	if (status == EXIT_LOCKED) {
-		(void)remove_stale_locks(repository); /* the next run reports a failure */
+		(void)remove_stale_locks(repository); /* the retry reports a lock that stays */
 		status = run_restic_once(repository, p, words, more);
 	} else if (status == EXIT_ABSENT && may_create) {
 		status = run_restic_once(repository, repository->restic, "init --json",
@@ -330,7 +331,7 @@ struct restic_report restic_client_run(struct restic_client *repository, const c
 		explain_restic_status(repository, status);
 	if (takes_lock)
 		(void)unlinkat(repository->own_folder_fd, "own/busy",
-			       0); /* a failure only costs an extra unlock */
+			       0); /* on failure, the next job unlocks needlessly */
 	return repository->output.report;
 }
 

@@ -40,6 +40,7 @@ struct restic_report restic_client_run(struct restic_client *repository, const c
 				       struct strings more, struct labels mounts);
 /* Fails because `forget` has left a snapshot. */
 [[noreturn]] void restic_client_fail_undeleted(void);
-/* Fails if the last run's lock stays and cannot be deleted; restic itself only warns of that. */
+/* Fails if the lock of restic's last run is still in the repository and cannot be deleted. restic
+ * itself only warns of such a lock. */
 void restic_client_check_unlocking(struct restic_client *repository);
 #endif

@@ -89,11 +89,12 @@ bool staging_has_room(struct job *job, const char *folder, const char *root,
 	return true;
 }
 
-/* The lock lasts until the job ends. */
+/* Opens the folder of a volume's staging copy, creating it if needed, and locks it until the job
+ * ends. */
 static void open_volume_staging(struct job *job, struct staging *c, const char *folder)
 {
 	c->folder = folder;
-	(void)mkdir(folder, 0700); /* it may exist, as may the pool */
+	(void)mkdir(folder, 0700); /* the folder, and `pool` below, may already exist */
 	c->fd = job_check(open(folder, O_RDONLY | O_DIRECTORY | O_NOFOLLOW), folder);
 	job_check(flock(c->fd, LOCK_EX), folder);
 	(void)mkdirat(c->fd, "pool", 0700);

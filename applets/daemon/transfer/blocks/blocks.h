@@ -1,11 +1,12 @@
-/* blocks.h - the block store of one slot, a folder in DATA/copies. I/O; an error ends the job.
+/* blocks.h - stores a copy of volumes as blocks, in DATA/copies. I/O; an error ends the job.
  *
- * A slot's folder holds the copy of volumes that are copied together. A copy must be complete after
- * any crash, and the next one should write only what has changed. So a copy is a manifest, a list
- * of the files that refers to their blocks by digest. The blocks become durable first, and then the
- * manifest is replaced. Calls job/ and manifest/.
+ * One such folder (a "slot") holds the copy of volumes that are copied together. A copy must be
+ * complete after any crash, and the next copy should write only what has changed. So a copy is a
+ * manifest, a list of the files that refers to their blocks by digest. The blocks become durable
+ * first, and then the manifest is replaced. Calls job/ and manifest/.
  *
- * Equal blocks are stored once, but up to a quarter of the files that hold them may be unused.
+ * Equal blocks are stored once, but up to a quarter of each file of blocks (packs.h) may be
+ * unused.
  */
 #ifndef SB_APPLETS_TRANSFER_BLOCKS_H
 #define SB_APPLETS_TRANSFER_BLOCKS_H
@@ -20,7 +21,8 @@ struct blocks {
 	struct job *job;
 	/* the last complete manifest; the following fields are private */
 	struct manifest_file last;
-	struct append_map loose; /* the blocks that have a file: hash -> enum block_flag */
+	/* blocks in files of their own, not in packs: hash -> enum block_flag */
+	struct append_map loose;
 	struct packs packs;
 	struct buf unsynced;
 	int folder_fd;
@@ -81,6 +83,6 @@ void blocks_commit_draft(struct blocks *blocks, struct slice manifest);
 void blocks_abandon(struct blocks *blocks, int err);
 /* Returns how many bytes the folder may still take (room.h). */
 uint64_t blocks_room(struct blocks *blocks);
-/* Fails unless that manifest and so many bytes of blocks fit. */
+/* Fails unless the disk has room for the manifest and for `bytes` bytes of new blocks. */
 void blocks_require_room(struct blocks *blocks, struct slice manifest, uint64_t bytes);
 #endif

@@ -13,7 +13,7 @@
 #include "io/dir.h"
 #include "io/entropy.h"
 
-#define INDEX_MAX (4 * MANIFEST_MAX) /* bytes; two manifests name fewer blocks */
+#define INDEX_MAX (4 * MANIFEST_MAX) /* bytes; enough to index all blocks of two manifests */
 
 enum { NAME_LENGTH = 2 * (size_t)SHA256_LEN + sizeof(PACK_SUFFIX) - 1 };
 enum {
@@ -208,7 +208,7 @@ static void begin_pack(struct packs *packs)
  * skipped while containers are frozen. */
 static void start_writeback(struct packs *packs)
 {
-	if (!packs->job->is_frozen) /* after an error, packs_sync does it all */
+	if (!packs->job->is_frozen) /* an error is harmless: packs_sync writes the pack anyway */
 		(void)sync_file_range(last_pack(packs)->fd, 0, 0, SYNC_FILE_RANGE_WRITE);
 }
 
@@ -309,7 +309,7 @@ void packs_sweep(struct packs *packs)
 			continue;
 		if (kept)
 			copy_kept(packs, &p);
-		(void)unlink(p.name + 1); /* or the next sweep removes it */
+		(void)unlink(p.name + 1); /* on failure, the next sweep removes the pack */
 		has_changed = 1;
 	}
 	if (has_changed)
@@ -329,6 +329,6 @@ void packs_drop(struct packs *packs, const char *hash)
 			memcmp(packed_at(packs, i)->hash, hash, SHA256_LEN) != 0 ? BLOCK_USED : 0;
 	if (has_room_to_rewrite(packs))
 		copy_kept(packs, &p);
-	(void)unlink(p.name + 1); /* or the next read finds the damage again */
+	(void)unlink(p.name + 1); /* on failure, the next read finds the damaged block again */
 	packs_open(packs, packs->folder_fd);
 }

@@ -13,7 +13,7 @@
 
 enum block_flag {
 	BLOCK_STORED = 1,
-	BLOCK_NEW = 2, /* this job has checked its digest */
+	BLOCK_NEW = 2, /* this job has written the block, so its digest needs no check */
 	BLOCK_USED = 4, /* the next packs_sweep keeps the block */
 };
 

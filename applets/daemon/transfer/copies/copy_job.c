@@ -20,7 +20,8 @@
 #include "base/bytes.h"
 #include "io/entropy.h"
 
-enum { SCRUB_BLOCKS = 8 }; /* stored blocks that each fetch checks, from a random place on */
+/* how many stored blocks each fetch checks for damage, starting at a random one */
+enum { SCRUB_BLOCKS = 8 };
 
 static struct slice hash_of_manifest(struct slice manifest)
 {
@@ -96,7 +97,7 @@ static uint64_t list_wanted(struct copy_job *copy, struct slice manifest, struct
 }
 
 struct scrub {
-	size_t from; /* the byte of the manifest at which it begins */
+	size_t from; /* the offset in the manifest at which the check of blocks begins */
 	uint64_t left; /* blocks that it has yet to check */
 	bool may_fail; /* a damaged block ends the job */
 	bool has_gap; /* a block is missing or damaged */
@@ -190,7 +191,7 @@ void copy_job_fetch(struct copy_job *copy)
 	if (manifest.len < MANIFEST_HEAD ||
 	    bytes_get_u64(manifest.data) != copy->job->order.what->generation)
 		job_fail(ERR_CORRUPT, "invalid manifest");
-	(void)scrub_some_blocks(copy, manifest, true); /* the missing ones come next */
+	(void)scrub_some_blocks(copy, manifest, true); /* missing blocks are requested below */
 	blocks_sweep(copy->blocks, manifest); /* removes the blocks of an interrupted transfer */
 	buf_init(&wanted, MANIFEST_MAX);
 	blocks_require_room(copy->blocks, manifest, list_wanted(copy, manifest, &wanted));

@@ -62,7 +62,8 @@ static const struct json *describe_archived_image(struct job *job, int fd)
 	return json_first(all);
 }
 
-/* Only a layer's first and last bytes tell its unpacked size. */
+/* Returns the stored and the unpacked size of a layer in the archive. Reads only the layer's first
+ * and last bytes, which give the unpacked size. */
 static struct image_blob measure_archived_layer(struct job *job, int fd, const char *name)
 {
 	struct image_blob blob = { .size = seek_archived_file(job, fd, name) };
@@ -83,7 +84,7 @@ static struct image_totals measure_whole_archive(struct job *job, int fd)
 	const char *config = json_text(&job->arena, about, "Config");
 	struct image_totals totals = { 0 };
 
-	/* only checks that it exists */
+	/* only checks that the archive has the image's configuration */
 	(void)seek_archived_file(job, fd, *config ? config : "a configuration");
 	for (const struct json *l = json_first(json_get(about, "Layers")); l; l = json_next(l)) {
 		const struct image_blob blob =
@@ -98,7 +99,7 @@ static struct image_totals measure_whole_archive(struct job *job, int fd)
 
 void image_archive_require_whole(struct job *job, int fd)
 {
-	(void)measure_whole_archive(job, fd); /* nothing is loaded */
+	(void)measure_whole_archive(job, fd); /* only its checks matter, not the sizes */
 }
 
 /* Writes the image's export to fd, and checks that it is complete. An engine that fails after its
@@ -112,7 +113,7 @@ void image_archive_save(struct job *job, const char *image, int fd)
 	engine_store_init(&store, job);
 	engine_store_begin_turn(&store);
 	(void)engine_store_require_export(&store, image,
-					  fd); /* each write checks our own file's room */
+					  fd); /* each write to fd checks for space */
 	runner_ask(&job->runner, "/images/%s/get", image, fd);
 	engine_store_done(&store);
 	if (pread(fd, end, sizeof(end), lseek(fd, 0, SEEK_END) - (off_t)sizeof(end)) !=

@@ -35,7 +35,8 @@ static int give_label(const char *path, const char *label)
 
 bool selinux_is_on(void)
 {
-	return getxattr("/run", ATTRIBUTE, NULL, 0) > 0; /* not a disk, which may have old labels */
+	/* /run is not on a disk, which may keep old labels */
+	return getxattr("/run", ATTRIBUTE, NULL, 0) > 0;
 }
 
 int selinux_share(const char *path)
@@ -43,20 +44,22 @@ int selinux_share(const char *path)
 	return selinux_is_on() ? give_label(path, "system_u:object_r:container_file_t:s0") : 0;
 }
 
-/* The reference policy, which Debian uses, runs an unknown service as initrc_t. Its files would
- * get types that the engines must not mount. Fedora does not confine engines. */
+/* Labels the folder as the engine's own if this process runs as initrc_t. SELinux's reference
+ * policy, which Debian uses, runs an unknown service as initrc_t, whose files would get types that
+ * the engines must not mount. Fedora does not confine engines. */
 void selinux_open_to_engine(const char *folder)
 {
 	struct buf own;
 
 	buf_init(&own, LABEL_MAX);
 	if (file_read("/proc/self/attr/current", LABEL_MAX, &own, NULL) == 0 &&
-	    strstr(buf_str(&own), ":initrc_t:")) /* the engine reports a failure */
+	    strstr(buf_str(&own), ":initrc_t:")) /* on failure, the mount fails later */
 		(void)give_label(folder, "system_u:object_r:container_runtime_t:s0");
 	buf_done(&own);
 }
 
-/* Sets `wanted`. Returns true if the model has a label, and the path has another. */
+/* Reads the label of the path `model` into `wanted`. Returns true if `model` has a label, and
+ * `path` lacks that label. */
 static bool needs_label(const char *model, const char *path)
 {
 	struct selinux_label present;
@@ -84,7 +87,7 @@ static int set_label(const char *path)
 void selinux_copy(const char *model, const char *path)
 {
 	if (needs_label(model, path))
-		(void)set_label(path); /* where it fails, labels do not matter */
+		(void)set_label(path); /* it returns an error only where labels do not matter */
 }
 
 static int label_entry(void *context, const struct dir_entry *e)
@@ -99,7 +102,8 @@ void selinux_relabel(const char *model, const char *path)
 {
 	if (!needs_label(model, path))
 		return;
-	(void)dir_walk(path, DIR_FOLDERS_LAST, label_entry, NULL); /* as in selinux_copy */
+	/* it stops early only where labels do not matter */
+	(void)dir_walk(path, DIR_FOLDERS_LAST, label_entry, NULL);
 	const int fd = job_check(open(path, O_RDONLY | O_CLOEXEC), path);
 
 	job_check(syncfs(fd), path);

@@ -1,5 +1,5 @@
-/* Implements release_versions.h. The next content may come from a user's archive, so no link in it
- * is followed. */
+/* Implements release_versions.h. The content that is about to replace the volume (`next`) may come
+ * from a user's archive, so no symbolic link in it is followed. */
 #include "applets/daemon/transfer/release/release_versions.h"
 #include <errno.h>
 #include <fcntl.h>
@@ -40,7 +40,7 @@ static void find_single_file(struct arena *a, struct version *v)
 	    fstatat(d.fd, d.name, &v->of_file, AT_SYMLINK_NOFOLLOW) == 0 &&
 	    S_ISREG(v->of_file.st_mode))
 		v->file = arena_printf(a, "%s/%s", v->name, d.name);
-	(void)dir_close(&d); /* the first name decides */
+	(void)dir_close(&d); /* only the folder's first entry is checked */
 }
 
 /* Returns struct version. */
@@ -152,9 +152,10 @@ static int carry_entry(void *context, const struct dir_entry *e)
 	return 0;
 }
 
-/* Links this version's file to the restored one. A file that tasks have changed is data, and its
- * versions share it. So if the next content has its own state of that file under another version,
- * this version gets that state too. */
+/* Replaces v's single file in the volume's new content (next_fd) by a hard link to the restored
+ * file. A file that tasks have changed is data, and all release versions that have it share one
+ * inode. So if the new content has its own state of this file under another version, v gets that
+ * state too. */
 static void share_restored_file(struct job *job, int next_fd, const struct list *all,
 				const struct version *v)
 {

@@ -12,7 +12,8 @@
 #include "applets/lib/model/project.h"
 #include "io/dir.h"
 
-/* What becomes of the volume's own content. */
+/* What the job does with the volume's present content on this host, as opposed to the replaced
+ * contents beside it. */
 enum own_fate {
 	OWN_STAYS,
 	OWN_FOLDER_GOES, /* a host's folder: renamed as old data, and then deleted */
@@ -30,7 +31,7 @@ static bool exists_at(const char *path)
 static void refuse_busy_path(struct job_volumes *volumes, const char *name, const char *path)
 {
 	const struct json *user = *volume_users_list(volumes->job, name, 0);
-	/* A user's folder that is a mount point only loses its entries. */
+	/* The user's folder itself may be a mount point: the job then deletes only its entries. */
 	const bool stays = strcmp(path, volumes->job->order.what->volumes.items[0]) == 0;
 	const char *mount = !stays && disks_is_mount_point(volumes->job, path) ?
 				    path :
@@ -135,11 +136,12 @@ static enum own_fate choose_own_fate(const struct transfer *x, const char *place
 	/* The managers request the deletion of the present content by giving its generation. */
 	if (!x->generation)
 		return OWN_STAYS;
-	/* A prune may have deleted a folder together with the folder around it. */
+	/* The folder may be gone already, because a prune has deleted the folder around it. */
 	if (transfer_as_discard(x)->paths.count && !exists_at(place))
 		return OWN_STAYS;
 	const char *name = x->volumes.items[0];
-	/* A prune then removes the empty folder like an empty volume. */
+	/* In a prune, a folder under /var/lib/swarmbox-projects is only emptied here. The prune
+	 * then removes it like an empty volume. */
 	const bool is_like_volume = projects_owns_data(name) && transfer_as_discard(x)->paths.count;
 
 	return *name == '/' && !is_like_volume ? OWN_FOLDER_GOES : OWN_VOLUME_EMPTIES;

@@ -5,9 +5,9 @@
  * since the node's last report. So the job makes all its checks before it deletes anything:
  *
  * - Nothing is deleted that a running container uses, or that contains a mount point.
- * - The volume's present content is deleted only if its mark has the order's generation. A user's
- *   folder must also be provably unchanged since that mark.
- * - An order that lists paths, as a prune does, fails if one of them has changed.
+ * - The volume's present content is deleted only if its version counter is the one that the
+ *   managers gave. A user's folder must also be provably unchanged since the counter was written.
+ * - If the managers list paths, as for a prune, the job fails if one of the paths has changed.
  */
 #ifndef SB_APPLETS_TRANSFER_RESTORE_DISCARD_H
 #define SB_APPLETS_TRANSFER_RESTORE_DISCARD_H

@@ -22,7 +22,8 @@ static const char *folder_above(struct arena *a, const char *path)
 	return path_clean(a, path, SLICE(".."));
 }
 
-/* A container may have put a link into an outer folder. PROJECTS_FOLDER itself may be a link. */
+/* Fails if the folder, or a folder above it, is a symbolic link, which a container may have put
+ * there. Only PROJECTS_FOLDER itself may be a link. */
 static void refuse_links(struct job *job, const char *name)
 {
 	for (const char *path = name; projects_is_own(path);
@@ -72,7 +73,8 @@ void folder_deletion_run(struct job_volumes *volumes, const char *name)
 	marks_refuse_newer(volumes, place);
 	if (folders_is_off_disk(volumes, name))
 		job_fail(ERR_NOT_FOUND, "the disk of %s is missing: mount it first", name);
-	(void)marks_settle(volumes, place); /* without a record, no job has begun an exchange */
+	/* If the volume's folders do not exist, no interrupted job needs to be finished. */
+	(void)marks_settle(volumes, place);
 	const struct strings doomed = list_doomed_paths(volumes, name, place);
 
 	for (uint32_t i = 0; i < doomed.count; i++)

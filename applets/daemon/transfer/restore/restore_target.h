@@ -11,7 +11,8 @@
 struct job;
 struct job_volumes;
 
-/* Returns the name if it may be a part of a request's path; else fails. */
+/* Returns the volume's name if it is safe to use in the path of a request to the engine; else
+ * fails. */
 const char *restore_target_check_name(const char *name);
 /* Returns the volume's name if the entry is the root of one of the order's volumes, else NULL. */
 const char *restore_target_of(struct job *job, const struct manifest_entry *e);

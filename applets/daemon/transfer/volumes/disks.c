@@ -1,7 +1,8 @@
 /* Implements disks.h.
  *
  * Easy to get wrong: devices get other numbers at a boot, and so do the inodes of some file
- * systems. In tmpfs, each boot makes a new folder, and no wait brings the old one back. */
+ * systems, so an identity must not depend on these numbers. In tmpfs, each boot makes a new folder,
+ * and waiting for the old folder to return would be useless. */
 #include "applets/daemon/transfer/volumes/disks.h"
 #include <fcntl.h>
 #include <linux/magic.h>
@@ -39,7 +40,8 @@ static const char *find_mount_point(struct job *job, const char *path)
 		if (!cut_last_name(existing))
 			return "/";
 	}
-	(void)statx(AT_FDCWD, real, 0, 0, &above); /* else the next device differs */
+	/* on failure, the zeroed device number ends the loop */
+	(void)statx(AT_FDCWD, real, 0, 0, &above);
 	do {
 		below = above;
 		path = arena_str(&job->arena, slice_of(real));
@@ -72,8 +74,9 @@ uint64_t disks_identify_folder(struct job *job, const char *folder)
 	facts[0] = (uint32_t)disk.f_type;
 	for (size_t i = 0; i < sizeof(lasting) / sizeof(*lasting); i++)
 		facts[1] |= facts[0] == lasting[i] ? st.st_ino : 0;
-	/* An overlay creates a lower layer's folder again at its first change. Until then, that
-	 * folder is older than the overlay; afterwards it has one link. */
+	/* On overlayfs, use the creation time only if the folder was created in the upper layer. A
+	 * lower layer's folder is created again at its first change: until then it is older than
+	 * the overlay, and afterwards its link count is 1. */
 	if (facts[1] || (facts[0] == OVERLAYFS_SUPER_MAGIC && st.st_nlink > 1 &&
 			 dir_birth(folder) > dir_birth(find_mount_point(job, folder))))
 		facts[2] = dir_birth(folder);
@@ -105,7 +108,8 @@ const char *disks_find_inner_mount(struct job *job, const char *folder)
 		buf_printf(&prefix, strchr(" \t\n\\", *c) ? "\\%03o" : "%c", *c);
 	buf_add_char(&prefix, '/');
 	buf_init(&text, MOUNTS_TEXT_MAX);
-	(void)file_read("/proc/self/mountinfo", MOUNTS_TEXT_MAX, &text, NULL); /* else none shows */
+	/* on failure, no mount is found */
+	(void)file_read("/proc/self/mountinfo", MOUNTS_TEXT_MAX, &text, NULL);
 	for (struct slice rest = buf_slice(&text); rest.len && !found;) {
 		struct slice line = slice_cut(&rest, '\n');
 

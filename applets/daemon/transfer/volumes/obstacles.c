@@ -78,7 +78,7 @@ void obstacles_require_bare(struct job_volumes *volumes, const char *name)
 enum occupant {
 	OCCUPANT_NONE,
 	OCCUPANT_WANTED, /* the content that the order brings */
-	OCCUPANT_SWARMS, /* other content of the swarm: it is displaced when the new one comes */
+	OCCUPANT_SWARMS, /* other content from the swarm, which the new content may replace */
 	OCCUPANT_USERS_FILE,
 	OCCUPANT_USERS_FOLDER,
 };
@@ -138,52 +138,56 @@ static enum occupant classify_occupant(struct job_volumes *volumes, const char *
 	/* Only the swarm puts files into a project's own folder. */
 	if (projects_owns_data(path))
 		return OCCUPANT_SWARMS;
-	/* An earlier job has passed this check, and has begun to exchange the content. */
+	/* An earlier job has passed this check, and has begun to replace the folder's content. */
 	if (marks_is_replacing(volumes, place))
 		return OCCUPANT_SWARMS;
-	/* The volume already has the ordered generation: the managers repeat a restore until the
-	 * node reports it. */
+	/* The volume already has the version (generation) that the managers ask for: they repeat a
+	 * restore until the node reports it. */
 	if (x->action == TRANSFER_RESTORE && marks_read(volumes, place) == x->generation)
 		return OCCUPANT_WANTED;
 	/* A single file may be replaced if the swarm has its content elsewhere. */
 	if (stat(path, &st) == 0 && S_ISREG(st.st_mode))
 		return replaceable_is_in_the_way(volumes, place, path) ? OCCUPANT_USERS_FILE :
 									 OCCUPANT_SWARMS;
-	/* This very folder had the data during an earlier stay on this host. */
+	/* The swarm left this same folder here when the volume was last on this host. */
 	if (marks_covers_content(volumes, place))
 		return OCCUPANT_SWARMS;
-	/* The folder contains only other folders of the order that belong to the swarm. */
+	/* The folder contains only subfolders that this job also brings, and that the swarm has put
+	 * there. */
 	if (has_only_members(volumes, path))
 		return OCCUPANT_SWARMS;
 	return OCCUPANT_USERS_FOLDER;
 }
 
-/* Returns true if another folder of the order brings this one, or has brought it. */
+/* Returns true if the folder is inside another folder of this job, and so arrives, or has arrived,
+ * as a part of that outer folder. */
 static bool comes_with_outer(struct job_volumes *volumes, const char *name)
 {
 	if (!folders_find_outer(volumes, name))
 		return false;
-	/* A restore of this folder alone follows that of the outer one, which may have lacked
-	 * it. */
+	/* A restore handles one folder at a time, the outer one first. So check that the restored
+	 * outer folder really contains this one. */
 	if (transfer_changes_volume(volumes->job->order.what))
 		return folders_is_carried(volumes, name);
 	return true;
 }
 
-/* Returns the refusal if the node's container does not see what the job needs, else NULL. */
+/* Returns an error text if the node runs in a container that cannot see the host paths which the
+ * job needs to replace `path`; else NULL. */
 static const char *find_unseen_target(struct job_volumes *volumes, const char *path)
 {
 	const struct transfer *x = volumes->job->order.what;
 	const bool may_be_start = x->action == TRANSFER_RESTORE && !transfer_is_move(x);
 
-	/* Such a restore may only confirm that the data is here, which needs no folder above. */
+	/* A restore outside a move may only have to confirm that the data is here. For that, seeing
+	 * the path is enough, without its parent folder. */
 	if (may_be_start && !folders_is_hidden(path))
 		return NULL;
 	return folders_check_target(volumes, path);
 }
 
-/* Returns why the folder, the file or the needed host path `name` prevents its tasks from coming to
- * this node, or NULL. */
+/* Returns why the volume `name` prevents its tasks from coming to this node, or NULL. `name` stands
+ * for a folder, a single file, or a host path that the tasks need but keep no data in. */
 static const char *find_obstacle(struct job_volumes *volumes, const char *name)
 {
 	struct arena *a = &volumes->job->arena;

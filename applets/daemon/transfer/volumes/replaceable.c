@@ -32,7 +32,7 @@ void replaceable_note(struct job_volumes *volumes, const char *place, const char
 	const int64_t changed_at = read_file_time(path);
 
 	if (changed_at !=
-	    replaceable_read(volumes, place)) /* a full disk must not prevent a move away */
+	    replaceable_read(volumes, place)) /* ignore errors: a full disk must not block a move */
 		(void)marks_store(volumes, path_of_note(volumes, place), (uint64_t)changed_at,
 				  NULL);
 }
@@ -94,7 +94,8 @@ static enum likeness compare_with_stored(struct job *job, const char *name, cons
 	return found;
 }
 
-/* Returns true if the file is as the swarm has left it. */
+/* Returns true if the single file `name` was left on this host by the swarm, and no user is known
+ * to have edited it since. */
 static bool is_left_by_swarm(struct job_volumes *volumes, const char *place, const char *name)
 {
 	if (replaceable_read(volumes, place))
@@ -104,7 +105,7 @@ static bool is_left_by_swarm(struct job_volumes *volumes, const char *place, con
 	return marks_covers_content(volumes, place);
 }
 
-/* Compares the file with the coming content. */
+/* Compares the host's file `name` with its content in the copy that is about to replace it. */
 static enum likeness compare_with_coming(struct job *job, const char *name)
 {
 	struct stat st;
@@ -133,7 +134,7 @@ bool replaceable_is_in_the_way(struct job_volumes *volumes, const char *place, c
 			replaceable_note(volumes, place, name);
 		return false;
 	case NOT_STORED:
-		return x->action != TRANSFER_FETCH; /* a fetch is about to bring it */
+		return x->action != TRANSFER_FETCH; /* the copy to compare is yet to come */
 	case DIFFERENT:
 		break;
 	}

@@ -232,7 +232,7 @@ enum api_outcome backups_enable(struct call *c)
 		return fail(c, 409, "%s", ownership_drill_text);
 	r->plan->is_wanted |= !r->plan->ended_at || r->plan->wanted_only.count;
 	r->plan->pending = &set;
-	(void)cancel_other_jobs(c, 0); /* only restores can refuse */
+	(void)cancel_other_jobs(c, 0); /* this fails only if restores are cancelled, too */
 	cancel_run(c, r);
 	return store_repository(c, r);
 }

@@ -8,7 +8,7 @@
 
 #define FOR_A_CACHE "for a cache, add the container label " KEEP_LABEL "=false"
 
-/* Returns true for a running replica whose data matters. */
+/* Returns true for a running replica, unless its service's labels say that it needs no data. */
 static bool is_careful_replica(const struct state *s, const struct task *t)
 {
 	const struct service *service = state_service(s, t->service_id);

@@ -66,7 +66,7 @@ static bool is_continued(const struct site *x, uint64_t generation)
 	 * unknown. */
 	if (!v->lineage)
 		return false;
-	/* The data is not older than the present data. */
+	/* Data of the current or a newer generation cannot be an ancestor of the current data. */
 	if (generation >= v->generation)
 		return false;
 	if (is_set_back_since(v, generation))
@@ -124,7 +124,8 @@ static enum old_data_safety judge_moment(const struct site *x, bool is_own)
  * shows; or OLD_DATA_SAFE. */
 static enum old_data_safety judge_own_content(const struct site *x)
 {
-	/* Only data that the swarm has left behind is known to be older than the current data. */
+	/* Only data that stayed behind when the volume's home changed is known to be older than the
+	 * current data. */
 	if (x->holder->standing != HOLDER_LEFT)
 		return OLD_DATA_UNMERGED;
 	if (!is_continued(x, x->holder->generation))

@@ -90,7 +90,7 @@ static void find_sharers(struct arena *a, const struct state *state, const struc
 }
 
 /* Returns true if some node meets the constraints of all->services[first] to all->services[end -
- * true]. */
+ * 1]. */
 static bool has_common_node(const struct state *state, const struct sharers *all, uint32_t first,
 			    uint32_t end)
 {
@@ -145,8 +145,8 @@ static const char *name_sharers(struct arena *a, const struct sharers *all)
 	return text;
 }
 
-/* `all` are services that must run on one node. If some node fits them all, adds to `settled` those
- * that need no check of their own, because it would find no further service. */
+/* `all` are services that must run on one node. If some node fits them all, adds to `settled` each
+ * service that needs no check of its own, because that check would find no service beyond `all`. */
 static void note_settled(struct arena *a, const struct state *state, const struct sharers *all,
 			 struct strings *settled)
 {

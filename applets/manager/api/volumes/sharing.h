@@ -13,10 +13,12 @@
 struct sharing {
 	struct arena *arena; /* for the results */
 	const struct state *before; /* without the request's changes */
-	const struct state *after; /* has at least the changes of all other services */
+	/* the state with the request's changes, except perhaps those of the checked service */
+	const struct state *after;
 	struct strings warnings; /* the result, for the caller to read */
 	struct strings warned; /* private: names of the volumes that have a warning */
-	/* private: ids of services that are known to fit one node with their sharers */
+	/* private: ids of services for which one node is known to fit them and all services that
+	 * must run with them */
 	struct strings settled;
 	/* private: a project already known not to have too many volumes for a copy */
 	const char *counted;

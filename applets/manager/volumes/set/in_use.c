@@ -24,15 +24,16 @@ static void take_mount_options(struct set_step *x, struct volume *v, const struc
 	v->options = o->driver ? o->driver->options : (struct labels){};
 }
 
-/* Returns true if a volume that no service has used (is_released) counts as used again, although
- * the task has yet to run on it. */
+/* Returns true if v, which was left without a service (is_released), counts as used again because
+ * of the new task t, although t has yet to run on it. */
 static bool is_claimed_by(struct set_step *x, const struct volume *v, const struct task *t)
 {
 	const struct volume_holder *home = volume_home(v);
 
 	if (!home)
 		return false;
-	/* A backup of the managers does not tell whether a task has run since. */
+	/* The managers were restored from a backup, which does not show whether a task has run
+	 * since. So assume that one has. */
 	if (v->era && v->era != x->event->era)
 		return true;
 	/* The task has a node, so its start will show whether the volume is used. */
@@ -40,7 +41,8 @@ static bool is_claimed_by(struct set_step *x, const struct volume *v, const stru
 		return false;
 	const struct node *n = state_node(x->state, home->node_id);
 
-	/* Only a node that answers can report that the user has removed the volume. */
+	/* Wait while the home node is not ready: it may yet report that the user has removed the
+	 * volume. */
 	if (!n || n->status.state != NODE_READY)
 		return false;
 	if (!home->is_seen || home->is_empty)
@@ -127,7 +129,8 @@ void in_use_check(struct set_step *x, struct volume *v)
 			if (!first || strcmp(t->service_id, first->service_id) < 0)
 				first = t;
 		}
-		/* A task that is pinned only for its group's sake does not mount the volume. */
+		/* A started task uses the volume, unless it does not mount it and only runs on its
+		 * host for another service of its sidecar group. */
 		if (pinned_has_started(t) && !group_has_volume(&t->group_volumes, v->name))
 			v->is_released = false;
 	}

@@ -140,20 +140,24 @@ static enum move_reason classify_reason(const struct set_step *x)
 	/* The tasks can stay. */
 	if (fits && home->spec.availability != AVAILABILITY_DRAIN)
 		return MOVE_NO_REASON;
-	/* A project leaves its host whole, or not at all. */
+	/* The project is not ready to leave the drained node, and its volumes leave only
+	 * together. */
 	if (set->is_held_back)
 		return MOVE_NO_REASON;
 	if (has_fixed_member(set))
 		return MOVE_NO_REASON;
 	if (set->copy && is_used)
 		return MOVE_TO_COPY;
-	/* Without a copy, a drain moves nothing. */
+	/* The home still meets the constraints and is only drained. A drain moves only volumes that
+	 * have a failover copy. */
 	if (fits)
 		return MOVE_NO_REASON;
-	/* A constraint moves nothing either, unless the services disagree about the home. */
+	/* The home fails a constraint. That causes a move only if the home still fits one of the
+	 * services that share the volumes. */
 	if (!fits_any_service(x, home))
 		return MOVE_NO_REASON;
-	/* The driver's options may mean something else on another host. */
+	/* Do not move a volume with driver options, which may mean something else on another
+	 * host. */
 	if (set->members[0]->options.count)
 		return MOVE_NO_REASON;
 	return MOVE_TO_COMMON_NODE;
@@ -176,7 +180,8 @@ static const struct node *find_automatic_target(const struct set_step *x)
 	}
 	if (!to || !can_take_tasks(x, to))
 		return nullptr;
-	/* Only the operator gives up data that may be newer. */
+	/* Do not move onto a node with other data of that name: it may be newer, and only the
+	 * operator may give it up. */
 	if (find_other_data(x->set, to->meta.id))
 		return nullptr;
 	return to;
@@ -264,7 +269,8 @@ void moves_end_lost(struct set_step *x)
 	const bool is_up = node_query_is_up(x->state, members_home_id(x->set));
 
 	if (op->move.copy.peer)
-		(void)advance_move(x, &op->move); /* only a final copy matters now */
+		/* completes the move if its final copy has arrived; errors no longer matter */
+		(void)advance_move(x, &op->move);
 	/* An operator waits for the result of a requested move, so store why it is undone. */
 	if (op->kind == OPERATION_MOVE && !op->move.is_automatic)
 		undo_move(x, is_up ? "its home lacks the data" : find_home_obstacle(x));

@@ -31,7 +31,8 @@ struct set_step {
 	int64_t wall_ns;
 	struct volume_set *set;
 	const char *old_home; /* id of the home before the step, or nullptr */
-	bool has_parted; /* a volume has left the set, or has a copy of its own now */
+	/* a volume has been split off from the set in this step, perhaps with its own copy */
+	bool has_parted;
 	struct set_result result;
 	jmp_buf discard; /* where a failed check ends the step */
 };
@@ -62,7 +63,7 @@ void set_assert_run(struct set_step *x, void (*step)(struct set_step *x));
 /* ---- operation.c: the only changes of the operation, and of members' parts in it ---- */
 
 void operation_move(struct set_step *x, const char *to, bool is_automatic);
-/* Ends a move, also the move after an UNPACK. */
+/* Ends the volumes' move. While they are being unpacked, cancels the move that was to follow. */
 void operation_end_move(struct set_step *x);
 void operation_import(struct set_step *x, struct volume *v, const char *folder);
 void operation_unpack(struct set_step *x, struct volume *v, struct volume_arrival arrival);
@@ -91,12 +92,13 @@ bool members_are_lost(const struct set_step *x);
 bool members_fit(const struct set_step *x, const struct node *n);
 /* Returns a task on the home node that may write to one of the volumes, or nullptr. */
 const struct task *members_writer(const struct set_step *x);
-/* Returns a task that is pinned to these volumes and runs on their home node, or else a task there
- * that only runs beside one of them (is_followed), or nullptr. */
+/* Returns a task that is pinned to these volumes and runs on their home node. Otherwise returns a
+ * task on that node that only has to run beside such a task (is_followed), or nullptr. */
 const struct task *members_runner(const struct set_step *x);
 /* Returns true if the state has a task of v on its home, even an ended task. */
 bool members_had_task(const struct set_step *x, const struct volume *v);
-/* Returns why the node cannot give up or replace its data of v's name, or nullptr. */
+/* Returns why the node cannot give up or replace its data under v's name, or nullptr. The reason is
+ * a task on that node which is not pinned to v, and uses the node's own data. */
 [[nodiscard]] const char *members_own_user(const struct set_step *x, const struct volume *v,
 					   const char *node_id);
 /* Returns the record of that node's data of v, and adds an unclassified one if there is none. Other
@@ -153,8 +155,9 @@ void replication_retire(struct set_step *x);
 void replication_begin_lineage(struct set_step *x, struct volume *v, uint64_t lineage);
 /* Separates v from the volumes that it is copied with, and forgets its copies. */
 void replication_drop(struct set_step *x, struct volume *v);
-/* Notes that v continues with other data. Unless a host has all that v's copy has, the copy's node
- * keeps it as old data. The volumes that were copied with v keep it as their previous copy. */
+/* Notes that v's content is replaced, so that its failover copy no longer fits. The copy's node
+ * keeps the copy as old data, unless another host has all of its content. For the volumes that were
+ * copied with v, the copy becomes their previous copy. */
 void replication_displace(struct set_step *x, struct volume *v);
 
 /* ---- failover.c ---- */
@@ -221,11 +224,12 @@ void homes_start(struct set_step *x, struct volume *v);
 /* Updates v's `is_released`, and what v remembers of its users. */
 void in_use_check(struct set_step *x, struct volume *v);
 void expiry_check(struct set_step *x, struct volume *v);
-/* Gives up data for which the tasks have waited as long as their settings demand. */
+/* Lets the tasks start with empty volumes, once they have waited for the lost data as long as their
+ * settings demand. */
 void empty_start_run(struct set_step *x);
 void found_copies_note(struct set_step *x, struct volume *v);
-/* Once all nodes have reported, makes the newest found copy v's copy. If no node has the data
- * from which it was made, v is lost. */
+/* Once all nodes have reported, makes the newest of the copies that they have found v's failover
+ * copy. If no node has the data from which this copy was made, v counts as lost. */
 void found_copies_judge(struct set_step *x, struct volume *v);
 void moves_run(struct set_step *x);
 /* Returns a node other than the home that can take all tasks, or nullptr. */
@@ -233,12 +237,13 @@ const struct node *moves_find_node(const struct set_step *x);
 /* Ends a move whose home is lost. If the target has its final copy, that is unpacked. */
 void moves_end_lost(struct set_step *x);
 void moves_run_imports(struct set_step *x);
-/* Makes the node with this copy the home. Unless the copy is final, the last writes are lost. */
+/* Makes the node that holds `copy` the volumes' home. Unless the copy was made after the tasks had
+ * stopped (a final copy), the last writes are lost. */
 void arrivals_hand_over(struct set_step *x, const char *folder, struct volume_copy copy);
 void arrivals_run(struct set_step *x);
 /* Returns true if v arrives from a copy in place of a lost home, to which it may yet return. */
 bool arrivals_is_failover(const struct volume *v);
-/* Returns true if the home has unpacked v, or v has no arrival. */
+/* Returns true if v's home node has unpacked v's new content, or has nothing to unpack. */
 bool arrivals_is_unpacked(const struct volume *v);
 /* Ends the unpacking of v if it had finished before the managers were restored. With a new version
  * counter (generation), the home node would unpack the copy again, over all that tasks have written

@@ -47,7 +47,8 @@ static bool is_of_each_node(const struct bind_walk *w, const struct declared_ser
 		return !settings_of_container(d->container).keeps_data &&
 		       !project_volume_find_key(
 			       p, arena_printf(p->cli->arena, "%s:%s", p->name, path));
-	/* The last case is a file in a folder that a reboot empties, such as a daemon's socket. */
+	/* Any other path is each node's own only if it is a file in a folder that a reboot empties,
+	 * other than /tmp. An example is a daemon's socket. */
 	if (!host_path_is_volatile(path) || host_path_is_within(path, "/tmp"))
 		return false;
 	return p->edge->look(p->cli->arena, path, 1, &e, nullptr) == 0 && e.kind != TAR_FOLDER;
@@ -132,7 +133,8 @@ static struct bound_folder name_folder(const struct bind_walk *w, const struct s
 
 /* ---- the folder's volume ---- */
 
-/* Returns true if another project has that path on another host: these are two folders. */
+/* Returns true if the volume v belongs to another project, which has a folder with the same path on
+ * another host. The service's folder is then a different one. */
 static bool is_other_projects_folder(const struct bind_walk *w, const struct declared_service *d,
 				     const struct volume_answer *v)
 {

@@ -25,7 +25,8 @@ struct project_checkout own_checkout_describe(const struct project *p, struct ch
 	const char *subfolder = checkout_find_subfolder(cli, real);
 
 	*git = (struct checkout){};
-	if (subfolder) /* starting git takes a fifth of an unchanged `up` */
+	/* run git only in a repository: it takes a fifth of an unchanged `up`'s time */
+	if (subfolder)
 		checkout_read(cli, p->folder, git);
 	return (struct project_checkout){ .computer = read_computer_name(cli),
 					  .folder = p->folder,

@@ -300,7 +300,8 @@ static bool has_sources_excluded(const struct project *p)
 	return false;
 }
 
-/* Returns the name under which a backup has that file. */
+/* Returns the name under which the project's record, and so a backup, stores the compose or env
+ * file at `path`. */
 static const char *name_of_source(const struct project *p, const char *path)
 {
 	if (strcmp(path, "/dev/stdin") == 0)

@@ -23,8 +23,8 @@
 /* Reads only the record, which is empty if the swarm has none. */
 [[nodiscard]] int project_record_get(const struct project *p, struct project_record *out,
 				     struct errmsg *msg);
-/* Returns true if the project of that name has come from another git repository than this
- * checkout. */
+/* Returns true if the project `name` was deployed from a different git repository than this
+ * checkout's. */
 bool project_record_has_other_origin(const struct release_plan *r, const char *name);
 
 enum record_moment {
@@ -36,6 +36,7 @@ enum record_moment {
 /* Stores the command's changes in the record. Returns ERR_STALE if another `up` has changed it. */
 [[nodiscard]] int project_record_save(struct release_plan *r, enum record_moment moment,
 				      struct errmsg *msg);
-/* After `down -v` of all services: removes the record, unless it has a folder. */
+/* Removes the project's record, unless it still lists a data folder. Call it after `down -v` of all
+ * services. */
 void project_record_drop(struct project *p);
 #endif

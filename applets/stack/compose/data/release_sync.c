@@ -732,8 +732,8 @@ int release_sync_check(struct release_plan *r, const struct list *tasks, struct 
 
 static bool is_change_visible(const struct release_plan *r, const struct bind_root *root)
 {
-	/* Services are stopped while their data is copied from a checkout, and sending untracked
-	 * content cannot be repeated. */
+	/* Both count as visible changes: a copy of data from a checkout stops the services, and
+	 * sending files that git does not track cannot be repeated. */
 	if (root->adopted || root->sends_untracked)
 		return true;
 	/* `up` never writes into a checkout, and `run` never into a folder that deployed tasks

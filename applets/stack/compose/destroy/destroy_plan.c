@@ -124,7 +124,8 @@ static const char *explain_untouched(const struct planning *x, const struct disk
 	return is_restored_copy(v) ? nullptr : volume_owner_explain_borrowed(x->owner->project, v);
 }
 
-/* Returns why that host keeps its part of an item, or "". */
+/* Returns why `destroy` keeps the data of this row on the row's host, or "" if it deletes the
+ * data. */
 static const char *explain_kept_data(const struct planning *x, const struct disk_row *row)
 {
 	const char *untouched = explain_untouched(x, row->item);

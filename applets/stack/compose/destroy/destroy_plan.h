@@ -18,7 +18,7 @@ struct destroy_entry {
 struct destroy_volume {
 	const char *name, *title;
 	bool deletes_data;
-	const char *spared; /* as in struct volume_change_options */
+	const char *spared; /* comma-separated ids of the nodes whose data stays */
 };
 
 struct destroy_plan {

@@ -165,7 +165,7 @@ struct engines {
 	/* image names for which the conflict with another project is printed */
 	struct strings told;
 	/* Caches by image name, valid until the next pull or build: */
-	struct map inspections; /* the engine's answer */
+	struct map inspections; /* the engine's description of each image */
 	struct map origins; /* struct image_origins */
 	/* the image ids that the other managers' engines have, in the form of
 	 * IMAGE_ENGINES_LABEL */

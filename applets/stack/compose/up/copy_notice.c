@@ -1,4 +1,5 @@
-/* Implements copy_notice.h. A node measures a volume only when it is asked to. */
+/* Implements copy_notice.h. A node measures a volume only when it is asked to, so the command waits
+ * up to PATIENCE_MS for the sizes. */
 #include "applets/stack/compose/up/copy_notice.h"
 #include "applets/lib/model/answer.h"
 #include "applets/lib/model/move_answer.h"

@@ -218,7 +218,8 @@ int takeover_rehearse(struct project *p, int prunes, struct errmsg *msg)
 	err = send_rehearsal(p->cli, &plan, msg);
 	if (err == ERR_EXISTS)
 		return race_explain_conflict(p->cli, &stack, &plan, state.replaced, msg);
-	return err == ERR_STALE ? 0 : err; /* the deploy reads the swarm again */
+	/* ERR_STALE is harmless: the deploy reads the swarm again */
+	return err == ERR_STALE ? 0 : err;
 }
 
 int takeover_remove_networks(struct project *p, const struct labels *networks, struct errmsg *msg)
