@@ -151,7 +151,9 @@ static const union value *value_at(const struct cli *cli, size_t i)
 	return (const void *)((const char *)cli->options + offset_of(i));
 }
 
-/* Returns the value of a setting's variable; NULL if it is not set, or is another key's secret. */
+/* Returns the value of a setting's environment variable, or NULL if it is not set. Also returns
+ * NULL for a secret if the flags name another key id than the environment, because the secret
+ * belongs to the environment's key. */
 static const char *variable_for(struct cli *cli, const struct machine *m, const struct setting *s)
 {
 	for (size_t i = 0; (s->flags & SETTING_SECRET) && setting_at(m->driver, i)->flag; i++) {
@@ -227,7 +229,8 @@ static void take_text(struct cli *cli, struct machine *m, const struct setting *
 	} else if (text) {
 		take_secret(cli, m, s, text);
 	} else if (m->secrets->first) {
-		driver_set_text(m, s->key, ""); /* it belonged to the earlier secret */
+		/* the stored value belonged to the secret that is being replaced */
+		driver_set_text(m, s->key, "");
 	}
 }
 

@@ -17,7 +17,8 @@ bool node_address_is_confined(const struct machine *m);
 /* Returns the address for a swarm that spans networks: the public address, unless the provider's
  * firewall admits other nodes only at the private address. */
 const char *node_address_outer(const struct machine *m);
-/* Returns the private address that the node may use instead, or NULL. */
+/* Returns the private address that the node may use if all machines of the swarm are in one private
+ * network; or NULL. */
 const char *node_address_inner(const struct machine *m);
 /* Returns true if both machines are known to be in the same private network. */
 bool node_address_is_near(const struct machine *a, const struct machine *b);

@@ -60,9 +60,9 @@ node() {
 	echo "@node $($program info --format '{{.Swarm.NodeID}}')"
 }
 
-# Prints the id and the role of the node that this host already is, waiting if it is restarting. A
-# stopped node is started directly, because the system service would open a port. The service takes
-# over later.
+# Prints the id and the role of the node that this host already is, waiting if it is restarting. If
+# the node is stopped, starts its daemon directly, because the system service would also open the
+# API's TCP port. The system service takes over later.
 standing() {
 	is_node || return 0
 	$program info >/dev/null 2>&1 || $program manager --foreground=false >/dev/null 2>&1 || :

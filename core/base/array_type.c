@@ -17,7 +17,8 @@ enum { NOTE_BUCKET_BITS = 15, NOTE_MESSAGE_MAX = 256 };
 struct array_note {
 	struct array_note *next_in_bucket, *next_in_block;
 	_Atomic uintptr_t items; /* the array's address, by hide_address; 0 if the note is unused */
-	uintptr_t declared_list; /* by hide_address, or 0 */
+	/* the first list that has declared its element type, by hide_address; or 0 */
+	uintptr_t declared_list;
 	size_t size;
 	const char *type; /* NULL until an access names it */
 };

@@ -46,7 +46,8 @@ struct sandbox_folder {
 void sandbox_enter(void);
 /* Changes user and group. The capabilities stay until sandbox_confine. */
 void sandbox_become(enum sandbox_user user);
-/* Returns true if this process, and so its parent, may send signals to another user's processes. */
+/* Returns true if this process has CAP_KILL. Its parent then has it too, and can still stop the
+ * process after it has changed its user. */
 bool sandbox_may_signal(void);
 /* Limits this process to the files below these folders, and skips a folder that is missing. Use it
  * for a process that needs more than one folder. It takes effect with Landlock of Linux 5.19. */

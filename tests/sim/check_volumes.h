@@ -16,7 +16,7 @@ bool check_volumes_is_behind(struct sim *sim, const struct volume *v);
 bool check_volumes_is_alive(const struct sim *sim, const struct volume_holder *h);
 /* Returns the copy that `volume ls` shows, which may be the former one; NULL: v is not copied. */
 const struct volume_copy *check_volumes_last_copy(const struct volume *v);
-/* Returns true if the swarm knows each volume of its members, and has finished all moves; else
- * explains in why. */
+/* Returns true if the managers know each volume on the swarm's nodes, and have finished all moves.
+ * Otherwise writes the reason to `why`. */
 bool check_volumes_settled(struct sim *sim, char why[256]);
 #endif

@@ -147,9 +147,10 @@ void migrations_age(struct scenario *s, char *const *args)
 		return;
 	}
 	planned.is_aging = planned.is_aging_due = true;
-	set_safe_mode(sim, 1); /* so the leader does not answer the change with others */
+	/* so the leader makes no further changes in response to the old data */
+	set_safe_mode(sim, 1);
 	for (int i = 0; i < AGING_ROUNDS && state_level(&sim->checks.shadow) != planned.level; i++)
-		sim_pass(sim, AGING_US); /* a lone manager is idle for seconds */
+		sim_pass(sim, AGING_US); /* a lone manager may take no step for seconds */
 	if (state_level(&sim->checks.shadow) != planned.level)
 		errmsg_set(&s->error, 0, "no leader has stored the old data");
 	for (struct host *host = sim->hosts; host < sim->hosts + sim->host_count; host++) {
@@ -218,8 +219,8 @@ void migrations_stepped(struct host *host, const struct event *ev, struct effect
 		return;
 	planned.struck_term = m->raft.hard.term;
 	planned.faults_left--;
-	/* After an immediate failure the change is usually lost. After a slightly later one it is
-	 * committed. */
+	/* Let the leader fail after a random delay. If it fails at once, its last change is usually
+	 * lost; if it fails slightly later, the change is committed. */
 	sim_at_host(host, 0, rng_below(&sim->rng, 4) * 200 * US, strike_leader, NULL);
 }
 

@@ -32,7 +32,8 @@ enum {
 	STOP_MAX_S = 100,
 	HANG_MAX_S = 120,
 	PATIENCE_S = 20, /* the operator reads a message only after a task has waited this long */
-	LAST_RESORT_S = 90, /* after this long, the operator also changes services that run */
+	/* after this long, the operator also changes services that are not stuck themselves */
+	LAST_RESORT_S = 90,
 };
 
 enum { SINGLE, SLOTS, FRONT, BACK, VPN, KINDS, KEEPERS = KINDS + VPN };
@@ -60,7 +61,7 @@ void volume_users_plan(struct sim *sim)
 	p->habits = rng_next(&sim->rng);
 	for (size_t i = 0; i < sizeof(off) / sizeof(*off); i++)
 		sim->options[off[i]] = 0;
-	/* Managers that crash all the time would move no volume. */
+	/* Make faults rarer, because managers that crash all the time would move no volume. */
 	sim->options[OPT_CRASH] /= 4;
 	sim->options[OPT_DISK_DIES] /= 8;
 }
@@ -598,7 +599,7 @@ void volume_users_end(struct sim *sim)
 			host_start(host, 0);
 		for (struct container *c = host->engine.containers; c; c = c->next) {
 			if (!c->told_us)
-				volume_users_slow_down(sim, c); /* now to nothing */
+				volume_users_slow_down(sim, c); /* clears the delay: faults are off */
 		}
 	}
 }
@@ -623,7 +624,8 @@ static int follow_advice(struct sim *sim, const char *text)
 	const struct volume *forgotten = volume_of_advice(sim, text, "'swarmbox volume forget ");
 	const struct volume *moved = volume_of_advice(sim, text, "'swarmbox volume move ");
 
-	if (strstr(text, "'swarmbox compose -p ")) /* its volume's move is the project's */
+	/* the advice moves a project; the simulation moves its volume instead */
+	if (strstr(text, "'swarmbox compose -p "))
 		moved = volume_of_advice(sim, text, ", but its volume ");
 	if (forgotten && strstr(text, " --keep HOST'")) {
 		uint64_t i = rng_below(&sim->rng, forgotten->holders.count);
@@ -671,14 +673,17 @@ static int lift_constraint(struct sim *sim)
 	char why[256];
 	int is_stuck = 0;
 
-	/* Services that run together or share a volume block each other. */
+	/* Find out whether any service has been stuck for a long time. The cause may be another
+	 * service's constraint, because services that run together or share a volume block each
+	 * other. */
 	for (int keeper = 0; keeper < KEEPERS; keeper++)
 		is_stuck |= find_keeper(sim, keeper) &&
 			    !check_service(sim, find_keeper(sim, keeper), why);
 	is_stuck &= sim->now_us > sim->kv.whole_us + (uint64_t)LAST_RESORT_S * SECOND;
 	const struct cluster *c = state_cluster(&sim->checks.shadow);
 
-	/* Under this setting, a task that does not follow a volume forbids its move. */
+	/* While the swarm has the setting VOLUMES_LABEL, a task that does not follow a volume
+	 * prevents the volume's move. So remove the setting. */
 	if (is_stuck && labels_get(&c->spec.labels, VOLUMES_LABEL)) {
 		send_wish(sim, "POST",
 			  arena_printf(&sim->data, "/swarm/update?version=%ju", c->meta.version),
@@ -711,7 +716,8 @@ static int bring_back_owner(struct sim *sim)
 
 		if (state_guests(&sim->checks.shadow, keeper_names[keeper], &it) &&
 		    (!s || !*s->spec.mode.replicated->replicas)) {
-			if (!lift_constraint(sim)) /* it may forbid the group */
+			/* first remove constraints, which may keep the services apart */
+			if (!lift_constraint(sim))
 				deploy_keeper(sim, keeper, "");
 			return 1;
 		}
@@ -755,7 +761,7 @@ void volume_users_answer(struct sim *sim, const char *warning)
 {
 	if (clients_quiet(sim) && !repair_nodes(sim) &&
 	    (strstr(warning, " (removed)") || strstr(warning, " the replicas of ")))
-		(void)follow_advice(sim, warning); /* else the warning stays */
+		(void)follow_advice(sim, warning); /* if this fails, the warning stays */
 }
 
 /* ---- the drill ---- */

@@ -20,7 +20,8 @@ void volume_users_end(struct sim *sim);
 void volume_users_follow(struct sim *sim);
 /* After a warning of `health`: repairs the nodes, and decides about a removed node's data. */
 void volume_users_answer(struct sim *sim, const char *warning);
-/* Ends some runs: a swarm in which all is well loses a worker for good, or replaces a container
- * that stops slowly. No other fault excuses the swarm then. */
+/* Runs a drill at the end of some runs: a healthy swarm loses a worker for good, or replaces a
+ * container that stops slowly. No other fault occurs then, so the judge accepts no excuse for a
+ * broken promise. */
 void volume_users_drill(struct sim *sim);
 #endif

@@ -27,7 +27,8 @@ static struct slice end_renamed(struct arena *a, struct renamed *text, struct sl
 	return whole;
 }
 
-/* Returns NULL for a text that is no JSON; the engine then refuses it. */
+/* Returns the parsed text, or NULL if it is not JSON. The engine refuses such a text, so no error
+ * is needed here. */
 static const struct json *parse_or_null(struct arena *a, struct slice text)
 {
 	const struct json *root = NULL;

@@ -21,8 +21,9 @@ static int keep_repaired(struct repair *r, struct errmsg *msg)
 	err = links_trust(n, next, msg);
 	if (err < 0)
 		return err;
-	/* A manager restarts only if its role or addresses change. It should keep its connections,
-	 * because its log may lack the other managers' new addresses. */
+	/* Restart the daemon, except on a manager whose role and addresses stay the same. Such a
+	 * manager should keep its connections, because its Raft log may lack the other managers'
+	 * new addresses. */
 	if (!n->is_manager || !identity_is_manager(n->trust) ||
 	    strcmp(node->advertise_addr, r->wanted.advertise_addr) != 0 ||
 	    strcmp(node->listen_addr, r->wanted.listen_addr) != 0)

@@ -26,13 +26,14 @@ struct detached {
  * process owns the API's socket. A failure is only logged, because the node works without the
  * file. */
 void detached_mark(const struct daemon_config *c);
-/* Returns the daemon that has this runtime folder, in a. That daemon itself must not call this
- * function, which would release its lock. */
+/* Returns the background daemon that uses the runtime folder run_dir, with its texts in a. The
+ * background daemon itself must not call this function, which would release its lock. */
 struct detached detached_find(struct arena *a, const char *run_dir);
 /* Returns true if an init system has started this process as a service. */
 bool detached_is_service(void);
-/* If this process is a service, stops the background daemon as for a restart, waits until it has
- * exited, and sets c->has_taken_over. Returns ERR_IN_USE if that daemon has another data folder or
- * serves an address that this process does not, or else ERR_DENIED or ERR_TIMEOUT, all with msg. */
+/* If an init system has started this process, stops the background daemon as for a restart, waits
+ * until it has exited, and sets c->has_taken_over. Returns ERR_IN_USE if the background daemon has
+ * another data folder, or serves an address that this process does not. Other errors are ERR_DENIED
+ * and ERR_TIMEOUT. Each error sets msg. */
 [[nodiscard]] int detached_take_over(struct daemon_config *c, struct arena *a, struct errmsg *msg);
 #endif

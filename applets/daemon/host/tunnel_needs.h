@@ -8,7 +8,7 @@
 /* The first requirement of the encrypted tunnel that this host does not meet. */
 enum tunnel_lack {
 	TUNNEL_LACKS_NOTHING,
-	TUNNEL_LACKS_RIGHT, /* CAP_NET_ADMIN */
+	TUNNEL_LACKS_RIGHT, /* the daemon lacks CAP_NET_ADMIN */
 	TUNNEL_LACKS_NFTABLES,
 	TUNNEL_LACKS_VXLAN,
 	TUNNEL_LACKS_DEVICE, /* the kernel has neither WireGuard nor /dev/net/tun */

@@ -122,7 +122,7 @@ static struct slice read_process_mounts(const struct watched *w, int64_t pid)
 	if (!map_find(&w->sources->mounts, key)) {
 		buf_init(&text, MOUNTS_TEXT_MAX);
 		(void)file_read(arena_printf(w->arena, "/proc/%lld/mountinfo", (long long)pid),
-				MOUNTS_TEXT_MAX, &text, NULL); /* it may have ended */
+				MOUNTS_TEXT_MAX, &text, NULL); /* empty if the process has ended */
 		map_set(&w->sources->mounts, key,
 			memcpy(mem_new(text.len + 1), buf_str(&text), text.len));
 		buf_done(&text);
@@ -182,7 +182,7 @@ static void point_bind_link(const struct watched *w, struct slice task_id,
 
 	if (readlink(link, now, sizeof(now) - 1) < 0 || strcmp(now, wanted) == 0)
 		return;
-	(void)unlink(fresh); /* only a crash leaves it */
+	(void)unlink(fresh); /* a crash may have left this temporary link */
 	if (symlink(wanted, fresh) < 0 || rename(fresh, link) < 0)
 		log_printf(LOG_WARNING, "cannot link %s to %s", link, wanted);
 }
@@ -270,7 +270,8 @@ static bool tend_local_reader(const struct watched *w, const struct task *t, str
 		point_bind_link(w, slice_of(t->meta.id), bind);
 	if (!root)
 		return false;
-	/* A deleted file stays readable, but a deleted folder is empty. */
+	/* Restart a task whose mounted folder was deleted, because the task sees that folder as
+	 * empty. A deleted file stays readable, and needs no restart. */
 	if (strstr(root, "//deleted") && find_sent_entry(&all, PROJECTED_FOLDER, w->target) &&
 	    !settings_of_container(t->spec.container_spec).is_one_off)
 		restart_emptied_task(w, t, restarted);

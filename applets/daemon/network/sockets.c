@@ -14,9 +14,11 @@
 #include "io/file.h"
 
 enum {
-	TABLE_BYTES_MAX = 16 << 10, /* a hundred sockets */
+	/* how much of a socket table is read: about a hundred sockets */
+	TABLE_BYTES_MAX = 16 << 10,
 	ANSWER_BYTES_MAX = 64 << 20,
-	HANDSHAKE_MS = 10, /* the task has the same kernel, which mostly answers within connect() */
+	/* short, because the task runs on this kernel, which mostly answers within connect() */
+	HANDSHAKE_MS = 10,
 };
 
 /* Appends the file's beginning, or nothing. */
@@ -82,7 +84,8 @@ static void add_ports_without_ipv4(struct slice asked, size_t tables_at, struct 
 	if (ipv4_parse(slice_cut(&asked, ' '), &address) < 0)
 		return;
 	while (asked.len && slice_to_u64(slice_cut(&asked, ','), UINT16_MAX, &port) == 0) {
-		(void)snprintf(column, sizeof(column), ": %032d:%04jX ", 0, port); /* it fits */
+		/* the buffer is large enough */
+		(void)snprintf(column, sizeof(column), ": %032d:%04jX ", 0, port);
 		if (strstr(buf_str(out) + tables_at, column) &&
 		    is_handshake_refused(address, (uint16_t)port))
 			buf_printf(out, "%c%ju", out->len > before ? ',' : '!', port);

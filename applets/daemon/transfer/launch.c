@@ -21,7 +21,8 @@
 #include "io/spawn.h"
 
 enum {
-	ORDER_MAX = JSON_TEXT_MAX, /* the managers' message had the transfer as JSON, too */
+	/* enough, because the managers have sent the transfer as JSON too */
+	ORDER_MAX = JSON_TEXT_MAX,
 	USAGE_STATUS = 125,
 };
 
@@ -40,7 +41,7 @@ struct order_head {
 	int measures, is_accepted;
 	struct owners owners;
 	int fd;
-	struct tls_moved connection; /* if it is accepted */
+	struct tls_moved connection; /* the TLS state of the connection, if is_accepted */
 	uint8_t key[TLS_KEY_LEN]; /* this field and the following are used to dial */
 	struct tls_anchor anchors[TLS_ANCHORS_MAX];
 	uint32_t anchor_count;
@@ -145,13 +146,14 @@ void launch_job(const struct launch *l)
 	    write(fd, rest.data, rest.len) != (ssize_t)rest.len ||
 	    (l->fd >= 0 && fcntl(l->fd, F_SETFD, 0) < 0))
 		refuse_launch(l, strerror(errno));
-	(void)spawn_replace(&job, &msg); /* always an error */
+	(void)spawn_replace(&job, &msg); /* returns only after an error */
 	refuse_launch(l, msg.text);
 }
 
 /* ---- in the new program ---- */
 
-/* Returns what follows the head, in the job's arena; empty if the input is no order. */
+/* Reads the job's order from the standard input into *head, and returns the bytes after the head,
+ * in the job's arena. Returns an empty slice if the input is not an order. */
 static struct slice read_job_order(struct job *job, struct order_head *head)
 {
 	struct stat st;

@@ -20,7 +20,7 @@ struct launch {
 	const char *remapped_dir; /* for owners_read; may be NULL */
 	const struct channel_config *channels;
 	int result_fd; /* gets the text of an error, or a note for the log */
-	int fd; /* as in struct peer_connection; else -1 */
+	int fd; /* the job's connection (peer_connection.fd), or -1 if it is given none */
 	struct tls *tls; /* the TLS state of fd, with the request still unread, or NULL */
 };
 

@@ -17,7 +17,8 @@
 #include "io/log.h"
 #include "io/sock.h"
 
-/* In the tmpfs. Each exists only for a moment, unless the daemon is killed then. */
+/* Temporary names in the tmpfs. Each exists only for a moment, unless the daemon is killed in that
+ * moment. */
 #define PEEPHOLE  ".beneath"
 #define HALF_COPY ".copy"
 
@@ -54,7 +55,7 @@ static struct slice find_mount_line(struct arena *a, const char *process, const 
 
 	buf_init(&text, MOUNTS_BYTES_MAX);
 	(void)file_read(arena_printf(a, "/proc/%s/mountinfo", process), text.max, &text,
-			NULL); /* else it has no line */
+			NULL); /* on failure, no line is found */
 	for (struct slice rest = buf_slice(&text); rest.len && !found.len;) {
 		const struct slice line = slice_cut(&rest, '\n');
 		struct slice fields = line;
@@ -113,12 +114,12 @@ static int open_beneath(struct arena *a, const char *path)
 	int fd = -1;
 
 	memory_folder_unmount(peephole);
-	(void)mkdir(peephole, 0700); /* else the mount fails */
+	(void)mkdir(peephole, 0700); /* if this fails, so does the mount below */
 	if (mount(arena_printf(a, "%s/..", path), peephole, NULL, MS_BIND, NULL) == 0)
 		fd = open(arena_printf(a, "%s%s", peephole, strrchr(path, '/')),
 			  O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
 	memory_folder_unmount(peephole);
-	(void)rmdir(peephole); /* the next start tries again */
+	(void)rmdir(peephole); /* if this fails, the daemon's next start repeats it */
 	return fd;
 }
 
@@ -173,7 +174,9 @@ static int copy_entry(void *context, const struct dir_entry *e)
 	return 0;
 }
 
-/* The copy gets its name when it is whole. If the tmpfs has that name already, it is newer. */
+/* Moves the file or folder `from` into the tmpfs at `path`. The copy is renamed to its final name
+ * only when it is complete. If the tmpfs already has an entry of that name, that entry is newer and
+ * stays. */
 static int move_into_memory(struct arena *a, const char *from, const char *path, struct errmsg *msg)
 {
 	struct tree_copy copy = { a, from, arena_printf(a, "%s/" HALF_COPY, path), msg };
@@ -181,12 +184,13 @@ static int move_into_memory(struct arena *a, const char *from, const char *path,
 	int err = 0;
 
 	if (access(to, F_OK) < 0) {
-		(void)dir_remove(copy.to); /* only a crash leaves it */
+		(void)dir_remove(copy.to); /* a crash may have left a partial copy */
 		err = dir_walk(from, 0, copy_entry, &copy);
 		if (err == 0 && rename(copy.to, to) < 0)
 			err = errmsg_set(msg, file_code(errno), "%s", strerror(errno));
 	}
-	(void)dir_remove(err < 0 ? copy.to : from); /* the next start tries again */
+	/* if this removal fails, the daemon's next start repeats it */
+	(void)dir_remove(err < 0 ? copy.to : from);
 	return err;
 }
 
@@ -205,7 +209,8 @@ static void move_hidden_files(struct arena *a, int beneath, const char *path)
 
 /* ---- the mount ---- */
 
-/* Returns a descriptor of the folder that the new tmpfs hides; or -1 without a mount, with msg. */
+/* Mounts a tmpfs at `path`. Returns a descriptor of the folder that the tmpfs hides, or -1 with msg
+ * if nothing stays mounted. */
 static int mount_tmpfs(struct arena *a, const char *path, const char *engine_path,
 		       struct errmsg *msg)
 {
@@ -224,14 +229,16 @@ static int mount_tmpfs(struct arena *a, const char *path, const char *engine_pat
 	return -1;
 }
 
-/* Returns true if the folder is a tmpfs of its own on a disk, for the engine as for us. */
+/* Returns true if the tmpfs at `path` may hide files on the disk: the parent folder is not in
+ * memory, and the engine sees the mount too. */
 static bool may_hide_files(struct arena *a, const char *path, const char *engine_path)
 {
 	return !is_in_memory(arena_printf(a, "%s/..", path)) &&
 	       is_seen_by_engine(a, path, engine_path);
 }
 
-/* Returns the result of open_beneath. Up to 0.7, our tmpfs had MS_NOEXEC. */
+/* Takes over a tmpfs that an earlier daemon has mounted, and returns the result of open_beneath.
+ * Remounts it with today's flags, because up to 0.7 it had MS_NOEXEC. */
 static int take_over_mount(struct arena *a, const char *path)
 {
 	if (strstr(arena_str(a, find_mount_line(a, "self", path)), " tmpfs " MOUNT_NAME " "))

@@ -13,7 +13,7 @@
 /* Creates the folder, and mounts a tmpfs there if it is on a disk. The folder stays on the disk if
  * this process may not mount, or if the engine at engine_path would not see the mount. Logs why. */
 void memory_folder_make(const char *path, const char *engine_path);
-/* Returns 0 if the folder may have secrets, else ERR_DENIED with msg. */
+/* Returns 0 if secrets may be written to the folder, or else ERR_DENIED with msg. */
 [[nodiscard]] int memory_folder_check(const char *path, struct errmsg *msg);
 /* Unmounts the tmpfs, if the folder has one of its own. */
 void memory_folder_unmount(const char *path);

@@ -35,7 +35,7 @@ void acme_renewal_count(struct acme_renewal *r, int64_t now_s, uint32_t told_s, 
 	for (uint32_t i = 0; i < r->attempts && wait_s < most_s; i++)
 		wait_s *= 4;
 	wait_s = wait_s < most_s ? wait_s : most_s;
-	if (told_s >= wait_s) /* now_s is rounded down */
+	if (told_s >= wait_s) /* add a second below, because now_s is rounded down */
 		wait_s = told_s < RENEWAL_TOLD_MAX_S ? told_s + 1 : RENEWAL_TOLD_MAX_S;
 	r->next_s = now_s + wait_s;
 	r->attempts += r->attempts < ATTEMPTS_MAX;

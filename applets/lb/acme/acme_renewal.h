@@ -15,7 +15,8 @@ enum {
 	 * hour */
 	RENEWAL_FIRST_WAIT_S = 15,
 	RENEWAL_WAIT_MAX_S = 86400,
-	RENEWAL_TOLD_MAX_S = 7 * 86400, /* for Retry-After: the longest rate limit lasts a week */
+	/* the limit for Retry-After: the longest rate limit lasts a week */
+	RENEWAL_TOLD_MAX_S = 7 * 86400,
 	RENEWAL_TEXT_MAX = 8192, /* the longest text that acme_renewal_build writes */
 };
 

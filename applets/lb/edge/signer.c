@@ -66,7 +66,7 @@ static void begin_next_signing(struct lb_signer *s)
 	if (!s->first)
 		return;
 	s->first->channel = s->first->wire->tls;
-	(void)background_begin(&s->thread); /* the thread runs already */
+	(void)background_begin(&s->thread); /* cannot fail, because the thread exists already */
 }
 
 static void on_signer_done(void *context, int error)
@@ -113,7 +113,7 @@ void lb_confine_signer(struct lb_app *app)
 	if (!s)
 		return;
 	s->must_confine = 1;
-	(void)background_begin(&s->thread); /* the thread runs already */
+	(void)background_begin(&s->thread); /* cannot fail, because the thread exists already */
 	background_wait(&s->thread);
 	s->must_confine = 0;
 }

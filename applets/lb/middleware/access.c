@@ -301,7 +301,8 @@ void access_by_forward_auth(struct lb_exchange *x)
 
 	if (!route || !route->set.forward_auth)
 		return;
-	if (a && !a->head.version) { /* lb's own answer */
+	/* lb has made the answer itself, not the forward-auth server */
+	if (a && !a->head.version) {
 		exchange_refuse(x, LB_NO_VERDICT);
 	} else if (a && a->head.status / 100 == 2) {
 		take_consent(x, route);

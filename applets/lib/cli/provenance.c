@@ -62,7 +62,8 @@ static int send_registry_question(struct provenance *p, struct provenance_query 
 		if (error)
 			return errmsg_set(why, 500, "%s", error);
 	}
-	(void)json_parse(a, answer.body, &root, NULL); /* a pull names no platforms */
+	/* the answer to a pull lists no platforms, and need not parse */
+	(void)json_parse(a, answer.body, &root, NULL);
 	q->platforms = provenance_platforms(
 		a, json_get(root, p->store == IMAGE_STORE_PODMAN ? "manifests" : "Platforms"));
 	return 200;

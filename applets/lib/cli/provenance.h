@@ -8,10 +8,10 @@
 /* The state for one command. Set `cli`, and zero the other fields. */
 struct provenance {
 	struct cli *cli;
-	int knows_store; /* private, as the following */
+	int knows_store; /* this field and the following are private */
 	enum image_store store;
 	struct strings silent; /* registries that did not answer, and are not asked again */
-	struct list answers; /* cached answers, for services with the same image */
+	struct list answers; /* the registries' answers, cached for services with the same image */
 };
 
 struct provenance_query {

@@ -14,7 +14,8 @@
 
 struct driver_opt {
 	const char *names; /* with blanks between them */
-	unsigned applied; /* where it is applied: a set of enum driver_opts_place */
+	/* the places at which the option takes effect: a set of enum driver_opts_place */
+	unsigned applied;
 	struct key_class class; /* whether it may be ignored wherever it is not applied */
 };
 

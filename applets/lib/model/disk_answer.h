@@ -36,7 +36,7 @@ struct disk_place {
 	struct slice use_text;
 	int use; /* enum disk_use */
 	uint64_t *bytes; /* the last measured size, or NULL if unknown */
-	int has_outdated; /* with DISK_USE_OLD: the volume itself is old on that host */
+	int has_outdated; /* with DISK_USE_OLD: the old data includes the volume's own content */
 };
 
 /* A volume or folder. */

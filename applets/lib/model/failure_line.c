@@ -2,7 +2,7 @@
 #include "applets/lib/model/failure_line.h"
 #include <string.h>
 
-enum { LINE_BYTES_MAX = 160 }; /* two lines leave room in a struct errmsg */
+enum { LINE_BYTES_MAX = 160 }; /* short enough that two such lines fit into a struct errmsg */
 
 /* Ignores indented lines, because those are the frames of a stack trace. */
 bool failure_line_is_error(const char *line)

@@ -11,7 +11,8 @@
 #define ONLY_IN_DOCTOR WHEN("")
 
 /* clang-format off */
-/* A probe knows only that no answer came, so its remedy must not state a cause as a fact. */
+/* Remedies for failed network probes. A probe shows only that no answer came, so these texts must
+ * not state a cause as a fact. */
 #define OPEN_THE_TUNNEL \
 	"Open UDP port 2377 on both and between the hosts (with ufw: ufw allow 2377/udp). Rules " \
 	"of your own in nftables must also accept 4790/udp from the interface swarmbox0"

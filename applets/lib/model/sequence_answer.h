@@ -26,8 +26,8 @@ struct sequence_part {
 	const char *volume; /* the name of the volume or folder that gets the data */
 	const char *node_id; /* in a request, may be a hostname; if absent, the volume's node */
 	const char *staged; /* the id of its archive on that node; absent before the fetch */
-	/* For a volume that is on no node yet: the preferred node, and its service's
-	 * constraints. */
+	/* For a volume that is on no node yet: the node on which to create it if possible, and the
+	 * placement constraints of the service that mounts it. */
 	const char *preferred;
 	struct strings constraints;
 	/* The part is a dump for the service with this name, and the managers choose `volume`. */
@@ -44,7 +44,7 @@ struct sequence_request {
 	struct data_origin *origin; /* the data's settings; if NULL, nothing is compared */
 };
 
-/* The answer of that request with ?try=1. */
+/* The answer of POST /swarm/projects/NAME/data?try=1: what the request would do. */
 struct sequence_plan {
 	struct list parts; /* struct sequence_part, each with its node's id */
 	struct strings notes; /* for the user: the secrets and variables that differ */

@@ -5,7 +5,7 @@
 enum {
 	/* allowed queueing, plus a quarter of the round trip: far below an election timeout */
 	QUEUE_MS = 40,
-	PIECE_HEAD_BYTES = 512, /* the members before the data */
+	PIECE_HEAD_BYTES = 512, /* room for the JSON members that precede a piece's data */
 };
 
 void window_adapt(struct window *w, uint32_t pieces, uint64_t took_ms)
@@ -36,7 +36,8 @@ bool window_is_piece(struct slice message)
 	const int is_command =
 		has_member(message, "\"Output\":{") || has_member(message, "\"Exec\":{");
 
-	if (memchr(message.data, '\0', PIECE_HEAD_BYTES)) /* see session_add_bytes */
+	/* raw bytes follow a NUL: see session_add_bytes */
+	if (memchr(message.data, '\0', PIECE_HEAD_BYTES))
 		return is_command || has_member(message, "\"Log\":{");
 	if (!is_command)
 		return false;

@@ -16,7 +16,8 @@ enum {
 	WINDOW_MIN = 2,
 	WINDOW_FIRST = 4,
 	WINDOW_MAX = 96, /* 6 MB, which a manager or node must buffer if the reader stalls */
-	WINDOW_INPUTS_MAX = 2 * (WINDOW_MAX + 1), /* input is confirmed one window late */
+	/* the most unconfirmed pieces of input; confirmations lag by one window */
+	WINDOW_INPUTS_MAX = 2 * (WINDOW_MAX + 1),
 };
 
 struct window {

@@ -12,7 +12,7 @@ enum {
 	REPEAT_MAX = 1000, /* as in Go */
 	ENDLESS = REPEAT_MAX + 1,
 	TRIED_BITS_MAX = 8 << 20,
-	UNGREEDY = 4, /* a flag beside PATTERN_NOCASE */
+	UNGREEDY = 4, /* a flag in the same set as PATTERN_NOCASE and PATTERN_WHOLE */
 	SET_BYTES = 32,
 };
 
@@ -28,7 +28,7 @@ enum opcode {
 
 struct instruction {
 	int16_t op, x, y;
-	uint16_t branch; /* its number among the OP_BRANCH */
+	uint16_t branch; /* for OP_BRANCH: its number among the pattern's branches */
 };
 
 struct pattern {
@@ -41,7 +41,8 @@ struct pattern {
 /* ---- compiling ---- */
 
 struct open_group {
-	int start, alternative; /* where they begin in the code */
+	/* the instructions at which the group and its current alternative begin */
+	int start, alternative;
 	int number; /* -1: it does not capture */
 	unsigned outer_flags;
 };

@@ -129,7 +129,8 @@ static const char *take_pattern(struct lb_route *r, struct lb_patterns *to, stru
 	return NULL;
 }
 
-/* Reads the end of a redirect's line. Returns false if it has another word. */
+/* Reads the optional word "permanent" at the end of a redirect's line. Returns false if `rest`
+ * contains anything else. */
 static bool read_permanence(struct slice rest, int *is_permanent)
 {
 	rest = slice_trim(rest);
@@ -400,7 +401,8 @@ int route_rules_complete(struct lb_route *r, struct errmsg *msg)
 	struct buf text;
 	int err = 0;
 
-	buf_init(&text, SIZE_MAX / 2); /* the settings are in memory already */
+	/* no real limit is needed: the text only repeats settings that are in memory already */
+	buf_init(&text, SIZE_MAX / 2);
 	for (const struct option *o = route_options; o->name && err == 0; o++) {
 		struct slice name = slice_of(o->name);
 

@@ -22,7 +22,7 @@ struct lb_limit {
 	const char *header;
 };
 
-/* The lines of a setting with regular expressions. */
+/* The parsed lines of a route's setting in which each line has a regular expression. */
 struct lb_patterns {
 	struct lb_pattern {
 		const struct pattern *pattern;
@@ -48,10 +48,12 @@ struct lb_condition {
 	struct lb_networks *clients;
 };
 
-/* Zeroed without middlewares. The texts last as long as the route. */
+/* A route's parsed middlewares and conditions; all zero if it has none. The texts last as long as
+ * the route. */
 struct lb_rules {
 	int is_used; /* the route has a setting of ROUTE_MIDDLEWARES */
-	int has_path_rules; /* it depends on more than a prefix of the path */
+	/* the route's rules may depend on the whole path, not only on its prefix */
+	int has_path_rules;
 	/* a text that is equal for routes that admit the same clients; NULL if all are admitted */
 	const char *protection;
 	struct strings header_secrets; /* the file of each line of request-header-secret */
@@ -65,7 +67,8 @@ struct lb_rules {
 		uint16_t port; /* 0 for the scheme's default port */
 	} scheme;
 	struct {
-		const char *host, *target; /* host: in lower case, without the port */
+		/* of the forward-auth server; host is in lower case, without the port */
+		const char *host, *target;
 		struct slice authority;
 		uint16_t port;
 		int is_secure;

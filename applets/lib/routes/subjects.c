@@ -58,7 +58,8 @@ int subjects_complete(struct lb_route *r, struct errmsg *msg)
 				  "acme-dns: must be PROVIDER:SECRET, such as cloudflare:my_dns");
 	if (s->acme_domain.count && !s->acme_dns)
 		return errmsg_set(msg, ERR_INVALID, "acme-domain: needs acme-dns");
-	/* Routers are exempt, because a label for all routers also reaches those without TLS. */
+	/* Traefik routers are exempt from this check, because an acme-dns label applies to all
+	 * routers of a service, including those without TLS. */
 	if (s->acme_dns && !has_acme && !r->is_router)
 		return errmsg_set(msg, ERR_INVALID, "acme-dns: needs the certificate acme");
 	if (!has_acme)

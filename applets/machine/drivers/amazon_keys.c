@@ -15,7 +15,7 @@ enum {
 	PROCESS_MS = 120000, /* the program may ask for a second factor */
 };
 
-#define FOUND "Found." /* in m->secrets */
+#define FOUND "Found." /* the prefix under which m->secrets caches the credentials */
 
 static const char *read_aws_variable(struct machine *m, const char *name)
 {

@@ -127,10 +127,11 @@ const char *backup_jobs_distrust(const struct backup_pass *backups, const struct
 {
 	const struct volume_holder *home = volume_home(v);
 
-	/* Without a home that is up, no job goes there. */
+	/* If the volume has no home, or its home is down, no node receives the job or the
+	 * password. */
 	if (!v || !home || !node_query_is_up(backups->state, home->node_id))
 		return nullptr;
-	/* In a recovery, the managers choose the homes. */
+	/* During a recovery, the home is trusted, because the managers have chosen it. */
 	if (backups->plan->recovery)
 		return nullptr;
 	/* A manager has the recovery key. */

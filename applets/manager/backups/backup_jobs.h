@@ -21,7 +21,8 @@ struct transfer_plan;
  * NULL. */
 [[nodiscard]] const char *backup_jobs_distrust(const struct backup_pass *backups,
 					       const struct repository *r, const struct volume *v);
-/* Notes that the job's node is busy. */
+/* Records in `backups` that the job's node is busy, so that this pass gives the node no second
+ * job. */
 void backup_jobs_count(struct backup_pass *backups, const struct offsite_job *job);
 /* Starts a restic job for repository r on that node, unless r or the node already has one. A
  * restore does not wait for the node's dump or load jobs, because these may hang. `order` describes

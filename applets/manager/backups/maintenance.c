@@ -16,7 +16,7 @@ enum {
 	RUN_BYTES = 80, /* the size of a run's record, and of each of its parts */
 	/* all records of a repository must fit into half a transaction */
 	RECORDS_BYTES_MAX = 640 << 10,
-	SHARES_MAX = 256, /* restic's limit */
+	SHARES_MAX = 256, /* restic divides a check into at most this many parts */
 	PERCENT = 100,
 	/* the most snapshots that await deletion; each is an argument of restic */
 	EXPIRED_MAX = 500,
@@ -173,7 +173,8 @@ static void take_check(struct backup_pass *backups, struct repository *r,
 		r->checked_at = backups->plan->run_at;
 	else if (!err)
 		ownership_checked(backups, r, &in->origins);
-	if (r->checked_at != backups->plan->run_at) /* the run does not repeat the check */
+	/* skip pruning, so that this run does not repeat the check */
+	if (r->checked_at != backups->plan->run_at)
 		r->pruned_at = backups->plan->run_at;
 }
 
@@ -188,7 +189,8 @@ void maintenance_take_result(struct backup_pass *backups, struct repository *r,
 	}
 	r->pruned_at = backups->plan->run_at;
 	r->err = err ? arena_printf(backups->arena, "its pruning has failed: %s", err) : NULL;
-	/* `offsite forget` may have added to the expired snapshots meanwhile. */
+	/* Clear the expired snapshots only if the job has deleted all of them: `offsite forget` may
+	 * have added more while the job ran. */
 	if (!err && r->expired.count == r->job->order.snapshots.count) {
 		r->expired.count = 0;
 		r->swept_at = backups->plan->run_at;
@@ -236,7 +238,7 @@ static bool needs_check(struct backup_pass *backups, const struct repository *r,
 	/* The last check was at another destination, or is too old. */
 	if (r->checked_at < plan->since || plan->run_at - r->checked_at >= READ_ALL_NS)
 		return true;
-	/* No snapshot expires without a check. */
+	/* Snapshots expire only after a check, so a check is needed if any would expire now. */
 	struct repository *pruned = model_copy(backups->arena, &repository_table, r);
 
 	expire_snapshots(backups, pruned, state);
@@ -290,10 +292,12 @@ static bool is_sweep_due(const struct backup_pass *backups, const struct reposit
 {
 	if (!r->expired.count)
 		return false;
-	/* The state's snapshots cannot wait, because a recovery lists them without the managers. */
+	/* Delete expired snapshots of the swarm's state at once. A recovery lists them at the
+	 * destination, without the managers, so it cannot tell that they have expired. */
 	if (r->plan)
 		return true;
-	/* `offsite forget` clears swept_at, so its snapshots do not wait either. */
+	/* The weekly deletion. `offsite forget` clears swept_at, so the snapshots that it expires
+	 * are deleted at once. */
 	if (backups->plan->run_at - r->swept_at >= SWEEP_NS)
 		return true;
 	/* The user has asked with --prune, or has changed --keep. */
@@ -314,7 +318,8 @@ void maintenance_step(struct backup_pass *backups, struct repository *r,
 	 * now. */
 	if (!r->swept_at && !r->expired.count && !r->checked_at)
 		r->swept_at = run_at;
-	/* An earlier run's error was about snapshots that are gone. */
+	/* If the repository has no snapshots left, clear an earlier run's error, which was about
+	 * those snapshots. */
 	if (!r->snapshots.count && r->checked_at != run_at)
 		r->err = nullptr;
 	if (needs_check(backups, r, state)) {

@@ -23,11 +23,12 @@ struct backup_pass {
 	const struct offsite_plan *plan; /* the stored plan, without this pass's changes */
 	struct list covered; /* from coverage_all */
 	struct map busy; /* ids of the nodes that have a job */
-	struct map crowded; /* like `busy`, but ignoring jobs that only run a task's command */
+	/* like `busy`, but without the jobs that make or load a database dump */
+	struct map crowded;
 	struct map deployed; /* names of the repositories that have services */
-	/* These flags cover the repositories that the pass has seen so far; the state's comes
-	 * last. */
-	int is_saving; /* the run has yet to save a part */
+	/* These flags cover the repositories that this pass has visited so far. The repository with
+	 * the swarm's state is visited last. */
+	int is_saving; /* the backup run has yet to save some volume, folder or dump */
 	int is_running; /* the run has yet to save, check or prune */
 	int is_restoring; /* a recovery has yet to restore some data */
 	int is_partial; /* a part has failed in this run */

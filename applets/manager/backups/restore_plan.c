@@ -10,7 +10,8 @@
 static bool join_restore(const struct restore_planner *x, struct repository *r, const char *source,
 			 bool has_failed)
 {
-	/* A user's restore that goes well is left alone. A recovery may get other backups. */
+	/* Add nothing to a user's restore unless it has failed. The recovery of a swarm accepts
+	 * requests for other backups at any time. */
 	if (!has_failed && !repository_is_recovering(repository_plan(x->state), r))
 		return false;
 	/* All requests read from one repository. */

@@ -29,7 +29,7 @@ struct restore_query {
 	int is_exact; /* only the run that began at at_ns may be used */
 	int wants_file; /* a fetch names a path within the part */
 	enum offsite_from from;
-	int is_forced; /* restore a stack even if a service has swapped a volume since */
+	int is_forced; /* restore a stack even if a service would not run on the restored data */
 	int skips_shared; /* restore a stack without the data that others may use */
 	int is_dry_run; /* the repository gets no requests, so no other restore is in the way */
 };

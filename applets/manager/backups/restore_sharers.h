@@ -13,12 +13,14 @@ struct restore_sharers {
 	struct arena *arena;
 	const struct state *state;
 	const char *stack; /* the stack that gets the data */
-	const struct repository *saved; /* the repository that has the run */
+	/* the repository that contains `run`, the backup run to restore */
+	const struct repository *saved;
 	const struct offsite_run *run;
 };
 
-/* Returns a sentence for each volume or folder that others may use, among those that the request
- * for a volume or for a service's dump changes. kind: enum restic_kind. */
+/* Returns a sentence for each volume or folder that a restore request changes, and that others than
+ * the stack may use. `target` names a volume, or the service whose dump is loaded; `kind` (enum
+ * restic_kind) says which. */
 struct strings restore_sharers_explain(const struct restore_sharers *x, int kind,
 				       const char *target);
 /* Returns true if a service of the stack mounts the volume or folder. */

@@ -131,7 +131,8 @@ int64_t runs_limit_time(const struct repository *r, int64_t at_ns, int may_be_li
 
 		if (may_be_listed && snapshot->run_at / SECOND_NS == at_ns / SECOND_NS)
 			continue;
-		/* That run may have data from after the asked time, such as the damage to undo. */
+		/* Exclude a run that began before at_ns but read its data later. It may contain the
+		 * very damage that the restore should undo. */
 		if (snapshot->run_at <= at_ns && snapshot->captured_at > at_ns)
 			return snapshot->run_at - 1;
 	}
@@ -162,7 +163,8 @@ int64_t runs_time_of_serial(const struct state *s, uint64_t serial)
 static bool is_anything_left_of(const struct offsite_run *run, const struct repository *r,
 				const struct repository *state)
 {
-	/* A run without data has only its services, which are in the state's snapshot. */
+	/* A backup run that saved no data consists only of its services, which are stored in the
+	 * snapshot of the swarm's state. */
 	if (!run->parts.count)
 		return has_data_of_run(&state->snapshots, run->run_at);
 	return has_data_of_run(&r->snapshots, run->run_at) ||
@@ -178,7 +180,8 @@ void runs_drop_spent(struct repository *r, const struct repository *state)
 		if (is_anything_left_of(&all[i], r, state))
 			all[count++] = all[i];
 		else if (i + 1 < r->runs.count && !all[i + 1].variables.count)
-			/* the next run stores no variables if they equal these */
+			/* A run stores no variables if they equal the previous run's, so pass the
+			 * dropped run's variables on. */
 			all[i + 1].variables = all[i].variables;
 	}
 	r->runs.count = count;

@@ -26,7 +26,7 @@ const struct offsite_run *runs_choose_for_dump(const struct repository *r, const
  * at_ns may come from a listing, so a time within the second in which a run began selects that run.
  * r may be NULL. */
 int64_t runs_limit_time(const struct repository *r, int64_t at_ns, int may_be_listed);
-/* Returns a run whose only parts are this one's volumes that have a snapshot. */
+/* Returns a copy of `run` that keeps only those of its parts that are volumes with a snapshot. */
 struct offsite_run runs_list_volumes(struct arena *a, const struct repository *r,
 				     const struct offsite_run *run);
 /* Returns the run's snapshot of one of its parts, or NULL. */
@@ -44,6 +44,7 @@ const struct offsite_snapshot *runs_find_state(const struct state *s,
 					       const struct offsite_run *run);
 /* Returns when the run with that serial number began, or 0 if there is no such run. */
 int64_t runs_time_of_serial(const struct state *s, uint64_t serial);
-/* Removes the records of runs that nothing is left of. state: the state's repository. */
+/* Removes from r the records of backup runs that have no snapshot left. `state` is the repository
+ * with the backups of the swarm's state. */
 void runs_drop_spent(struct repository *r, const struct repository *state);
 #endif

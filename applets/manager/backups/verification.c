@@ -8,7 +8,8 @@
 #include "applets/manager/volumes/set_store.h"
 #include "applets/manager/placement/node_query.h"
 
-enum { EMPTY_MAX = 20 }; /* empty volumes listed in a result; all results share one object */
+/* the most empty volumes that a result lists, since all results must fit into one object */
+enum { EMPTY_MAX = 20 };
 
 struct strings verification_choose(struct arena *a, const struct state *s, const char *repository)
 {
@@ -148,7 +149,7 @@ static void request_data_checks(struct verifier *x)
 			repository_request(a, x->requests, &part,
 					   runs_snapshot(x->source, x->run, p));
 		if (use != PART_UNUSED || (p->kind == RESTIC_VOLUME && !(c && c->service)))
-			continue; /* without a service, reading it leaves nothing untried */
+			continue; /* such a part needs no note that it was only read */
 		restore_test_note(
 			x, arena_printf(a, "%s was only read: %s", coverage_title(a, &part, NULL),
 					p->kind == RESTIC_DUMP ?
@@ -159,12 +160,12 @@ static void request_data_checks(struct verifier *x)
 		const struct service *s = *LIST_AT(&services, const struct service *, i);
 
 		if (restore_test_spec_build(x->k, s, x->run, x->v).gap)
-			add_service_to_try(x, s); /* so that the service gets a result */
+			add_service_to_try(x, s); /* so its result names the missing data */
 	}
 }
 
 /* Requests a read of each saved image. Also adds notes for data that is newer than the backup, and
- * for data that only seems to be in it. */
+ * for an image's VOLUME inside a mount, which only seems to be saved with that mount. */
 static void request_image_checks(struct verifier *x)
 {
 	struct arena *a = x->k->arena;
@@ -249,7 +250,8 @@ static void ask_for_restore(struct verifier *x, const char *stack, const char *n
 	struct restore_plan chosen = { 0 };
 	const int err = restore_plan_build(a, x->k->state, &query, &chosen, &why);
 
-	/* A backup with nothing to restore is not an error here: its tests decide. */
+	/* ERR_NOT_FOUND, a backup with nothing to restore, is not an error here. The restore tests
+	 * decide whether such a backup is good. */
 	if (err < 0 && err != ERR_NOT_FOUND && !x->v->test_result.err)
 		x->v->test_result.err = arena_printf(a, "a restore would be refused: %s", why.text);
 	for (uint32_t i = 0; i < chosen.requests.count; i++) {
@@ -306,7 +308,7 @@ static bool has_backup_to_test(const struct verifier *x)
 {
 	if (!x->source || !x->source->snapshots.count)
 		return false;
-	/* Images alone are enough for a stack without data. */
+	/* If the stack has no data to save, a backup with only images can be tested too. */
 	return (x->run && x->run->parts.count) || !has_data_to_save(x);
 }
 
@@ -376,7 +378,8 @@ static const struct volume *remove_scratch_volumes(struct backup_pass *backups)
 	return left;
 }
 
-/* Returns true when nothing of the test is left, or waiting is useless. */
+/* Removes the restore test's service and scratch volumes. Returns true when nothing of the test is
+ * left, or further waiting is useless. */
 static bool clean_up(struct verifier *x)
 {
 	struct backup_pass *backups = x->k;
@@ -403,7 +406,8 @@ static void end_repository(struct verifier *x)
 	struct offsite_verification *v = x->v;
 	struct offsite_test_result *known =
 		repository_test_result(x->plan, v->repositories.items[0]);
-	/* A stack with only images has no service to start, and so leaves nothing untried. */
+	/* The repository is verified if it has no error, and a test has succeeded or no service was
+	 * left untried. A stack with only images has no service to start, so it passes. */
 	const int is_verified = !v->test_result.err &&
 				(v->test_result.succeeded_at || !v->test_result.untried.count);
 

@@ -21,7 +21,8 @@ struct backup_pass;
 /* Returns the repositories to verify, in a: `repository`, or if that is NULL, all that have data or
  * images. */
 struct strings verification_choose(struct arena *a, const struct state *s, const char *repository);
-/* Begins a verification of these, or adds them to the present one. */
+/* Begins a verification of the named repositories, or adds them to the verification that is under
+ * way. */
 void verification_begin(struct arena *a, struct offsite_plan *plan, struct strings repositories,
 			int64_t wall_ns);
 /* Makes the verification clean up and end, if there is one. */

@@ -833,7 +833,7 @@ void service_rules_judge(const struct volume_rules *out, struct api *api, const 
 	}
 	for (uint32_t i = 0; i < all.count; i++) {
 		if (judge_leaver(&e, &all.slots[i]))
-			break; /* an alert tracks one problem per rule */
+			break; /* only the first: an alert tracks one problem per rule */
 	}
 	if (e.absent)
 		tell_absence(&e);

@@ -5,7 +5,8 @@
 #include "applets/manager/migrate/old_projects.h"
 #include "applets/lib/engine/project_labels.h"
 
-/* a longer text ends with "...": a deploy may have 1,000 of them */
+/* The limit for the description of a service's changes; a longer text is cut and ends with "...".
+ * It is small because one deploy may change 1,000 services. */
 enum { DESCRIPTION_BYTES = 200 };
 
 struct difference {
@@ -120,7 +121,7 @@ bool difference_is_release(const struct service_spec *a, const struct service_sp
 	if (a->mode.replicated && b->mode.replicated)
 		rest.mode = b->mode;
 	rest.task_template.force_update = b->task_template.force_update;
-	rest.stored_routers = b->stored_routers; /* they follow from the labels */
+	rest.stored_routers = b->stored_routers; /* derived from the labels, which are compared */
 	/* An older swarmbox may have stored a revision's spec in another form, which is no
 	 * difference. */
 	return !model_equal(&service_spec_table, &rest, b) &&

@@ -32,7 +32,7 @@ static struct labels with_present_care(struct arena *a, struct labels labels,
 			const struct label *l = &both[is_now].items[i];
 
 			if (strcmp(l->key, TOGETHER_LABEL) == 0)
-				continue; /* see former_spec.h */
+				continue; /* former_spec_adapt sets this label */
 			if (slice_has_prefix(slice_of(l->key), COPY_LABEL) ||
 			    slice_has_prefix(slice_of(l->key), "swarmbox.volume.") ||
 			    slice_has_prefix(slice_of(l->key), "swarmbox.backup"))

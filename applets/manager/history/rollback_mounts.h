@@ -12,8 +12,8 @@
 #define SB_APPLETS_MANAGER_HISTORY_ROLLBACK_MOUNTS_H
 #include "applets/manager/api/private.h"
 
-/* Adapts the spec of that revision to the service as it is now, which may be NULL. Returns 0, or -1
- * after replying with an error. */
+/* Adapts `spec`, which comes from the given revision, to the service's current mounts. `now` is the
+ * current service, or NULL. Returns 0, or -1 after replying with an error. */
 [[nodiscard]] int rollback_mounts_adapt(struct call *c, uint64_t revision,
 					const struct service *now, struct service_spec *spec);
 #endif

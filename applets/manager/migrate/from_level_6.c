@@ -72,11 +72,12 @@ static bool has_served_router(struct arena *a, const struct service *s,
 	return false;
 }
 
-/* What 0.7 finds in a swarm's services. */
+/* The Traefik servers, and the routers in Traefik's labels, that release 0.7 would find among a
+ * swarm's services. */
 struct traefik_survey {
 	bool has_routers, has_served_routers;
 	bool has_traefik; /* a Traefik runs, at any port */
-	bool is_left; /* 0.7 leaves the routers to a service */
+	bool is_left; /* 0.7 would serve no router itself, because another service takes them all */
 };
 
 static struct traefik_survey survey_traefik(struct arena *a, const struct state *state)
@@ -103,8 +104,9 @@ static const char *choose_traefik_labels(struct arena *a, const struct state *s)
 {
 	const struct traefik_survey found = survey_traefik(a, s);
 
-	/* 0.8 has chosen "follow" at level 6, but 0.7 may have led since, and a Traefik been
-	 * deployed. */
+	/* A leader of 0.8 may already have chosen "follow" at level 6. A leader of 0.7 may have
+	 * taken over afterwards, and a Traefik may have been deployed then, so check the choice
+	 * again. */
 	if (routing_follows_traefik(s))
 		return found.is_left ? "ignore" : NULL;
 	if (routing_has_traefik_choice(&state_cluster(s)->spec) || !found.has_routers)
@@ -116,7 +118,8 @@ static const char *choose_traefik_labels(struct arena *a, const struct state *s)
 
 static void store_traefik_labels(struct pass *pass)
 {
-	/* A missing value is valid today, too, so only the level shows whether to convert. */
+	/* A current swarm may lack the setting too, so only the swarm's level shows whether to
+	 * convert. */
 	if (!state_cluster(pass->state) || state_level(pass->state) > LEVEL_OF_0_7)
 		return;
 	const char *value = choose_traefik_labels(pass->arena, pass->state);

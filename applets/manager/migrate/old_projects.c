@@ -188,8 +188,8 @@ static enum search_result search_files(const struct conversion *x)
 	return found;
 }
 
-/* Returns true if `up` has added the node constraint only for a host-dependent setting that today's
- * label expresses. */
+/* Returns true if an older `up` added the spec's node constraint only because of a host-dependent
+ * setting. NEEDS_LABEL now records such settings, so the constraint can be removed. */
 static bool is_tie_replaced(const struct conversion *x, const struct service_spec *spec,
 			    const struct list *needs)
 {
@@ -205,8 +205,9 @@ static bool is_tie_replaced(const struct conversion *x, const struct service_spe
 
 	if (files != FILES_UNKNOWN)
 		return files == FILES_NAME_NO_NODE;
-	/* The next `up` removes a service's constraint at no cost. But a job would run again for
-	 * that, and its label keeps it on the same host anyway. */
+	/* Without the project's files, remove the constraint only from a job. For other services,
+	 * the next `up` removes it at no cost. A job would run again after that change, and the new
+	 * label keeps the job on the same host anyway. */
 	return spec->mode.replicated_job && !affinity_label_is_set(spec);
 }
 
@@ -508,7 +509,7 @@ const char *old_projects_of_volume(struct arena *a, const struct volume *v)
 	const bool is_path =
 		slice_is(path, ".") || slice_has_prefix(path, "./") || slice_has_prefix(path, "/");
 
-	if (!volume_home(v)) /* a project's record ends when none of its folders has a home */
+	if (!volume_home(v)) /* such a folder must not keep the project's record alive */
 		return NULL;
 	return is_path && persistent_path(v->name) && projects_name_is_valid(name) ? name : NULL;
 }

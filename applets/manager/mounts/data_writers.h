@@ -17,7 +17,8 @@ enum { WRITERS_MAX = 50 };
  * value listed first applies. */
 enum writer_claim {
 	CLAIM_LIVE,
-	CLAIM_SAVED, /* also with `dump-only`: without its service, there is no dump */
+	/* also for `dump-only`, because no dump can be made once the service is gone */
+	CLAIM_SAVED,
 	CLAIM_EXCLUDED,
 	CLAIM_OUTSIDE, /* a folder outside the project that is saved only with a label */
 	CLAIM_NONE,
@@ -47,7 +48,8 @@ bool data_writers_is_hosts_path(const char *path);
 struct labels data_writers_mounts(struct arena *a, const struct service *s, uint64_t slot);
 /* Returns true if the service has a writable bind at or below the folder. */
 bool data_writers_can_write(struct arena *a, const struct service *s, const char *folder);
-/* Returns true if a lasting service other than s can write to the volume of that name. */
+/* Returns true if another service than s can write to the named volume. One-off services, such as
+ * those of `compose run`, do not count. */
 bool data_writers_has_other(struct arena *a, const struct state *state, const struct service *s,
 			    const char *name);
 

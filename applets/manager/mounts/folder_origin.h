@@ -11,12 +11,12 @@
 /* Returns the id of the node that should be the home of a volume of s that has none, or NULL. */
 const char *folder_origin_first_home(struct pass *pass, const struct service *s,
 				     const struct volume *v);
-/* Returns true for a tie (a host path without data) that may be forgotten with its last service,
- * because its project has no folder. */
+/* Returns true if v is a tie (a host path without data), and its project has no folder with data.
+ * The swarm may then forget v when the last service that mounts it is removed. */
 bool folder_origin_is_spent(const struct state *s, const struct volume *v);
 /* Returns true if v's project uses another folder for the same path now. */
 bool folder_origin_is_superseded(const struct state *s, const struct volume *v);
-/* Returns true if the scheduler has guessed a folder's home, and a task or a move does not find the
- * folder there. */
+/* Returns true if the folder's home was only a guess of the scheduler, and has turned out wrong: a
+ * task was rejected there, or the caller's move has not found the folder (cannot_move). */
 bool folder_origin_is_mistaken(struct pass *pass, const struct volume *v, int cannot_move);
 #endif

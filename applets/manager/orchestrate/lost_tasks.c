@@ -96,7 +96,8 @@ bool lost_tasks_are_back(const struct state *s, const char *service_id)
 	return false;
 }
 
-/* The task does not count as ended: it may still write to its volumes when its node returns. */
+/* Detaching does not mark the task as ended, because it may still write to its volumes when its
+ * node returns. */
 void lost_tasks_detach(struct pass *pass, const struct task *t)
 {
 	struct task changed = *t;

@@ -180,7 +180,7 @@ static struct affinity_choice require_target(const struct placing *all,
 enum deciding_rule {
 	BY_LIVE_MIGRATION, /* it is prepared on the host to which its project moves */
 	BY_VOLUMES, /* ../volumes/pinning.c decides */
-	BY_NOTHING_POSSIBLE, /* it depends on one host, but must run beside data on another */
+	BY_NOTHING_POSSIBLE, /* the task depends on one host, but must run beside data on another */
 	BY_REBALANCING,
 	BY_NEEDED_HOST,
 	BY_NEEDED_HOME,
@@ -233,8 +233,8 @@ static bool needs_home(const struct placing *all, struct project_service *r, con
 	    project_service_is_lifted(all->turn->state, home_id))
 		return false;
 	/* Clients reach a service with `network_mode: host` at the address of the project's home
-	 * node. So it runs there even if a constraint keeps away a service that should share its
-	 * host. */
+	 * node. So such a service runs on the home node, even if a constraint keeps another service
+	 * away that should run beside it. */
 	if (!neighbours_all_fit(all->turn, r, home_id))
 		return r->host_need->kind == AFFINITY_NETWORK && node_query_is_open(home->node);
 	return !t->home && (!beside || neighbours_would_follow(all->turn, r, home_id));

@@ -62,7 +62,8 @@ bool affinity_has_waited(struct service_pass *sc);
 /* Records a task's dependence on its host after the task has got its node. The rest of this pass of
  * the control loops takes that node into account. */
 void affinity_note_assigned(struct pass *pass, struct task *t);
-/* Sets needed_host and follows_home of a new task, or of a running task of the present spec. */
+/* Records in a task whether it must stay on one host (needed_host), or depends on no host
+ * (follows_home). t is a new task, or a running task with its service's current spec. */
 void affinity_mark(struct pass *pass, struct task *t);
 /* Returns the id of the host on which the service's settings depend, and which it leaves only after
  * a user's command; or NULL. */

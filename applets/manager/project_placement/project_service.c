@@ -255,7 +255,8 @@ static void study_volumes(struct pass *pass, struct project_service *r, const st
 		r->volumes.items =
 			arena_grow(pass->arena, r->volumes.items, r->volumes.count, sizeof(*m));
 		*LIST_AT(&r->volumes, struct mounted, r->volumes.count++) = *m;
-		if (!r->data_id && persistent_path(m->name)) /* decided by folder_origin.h */
+		/* a folder without a home: ask where it would get one */
+		if (!r->data_id && persistent_path(m->name))
 			r->data_id = folder_origin_first_home(
 				pass, s, v ? v : &(struct volume){ .name = m->name });
 	}
@@ -287,7 +288,8 @@ static bool knows_host_better(const struct task *t, const struct task *other)
 }
 
 /* Returns true if the task keeps its container while its service gains a host-dependent setting for
- * all replicas. New replicas may be placed before the task has its needed_host. */
+ * all replicas. The task's node is then the host that all replicas need, because new replicas may
+ * be placed before the task's needed_host is set. */
 static bool draws_replicas(const struct project_service *r, const struct task *t)
 {
 	struct task_spec wanted = r->service->spec.task_template;
@@ -404,7 +406,8 @@ struct project_service *project_service_sketch(struct pass *pass, const char *pr
 			.has_new_data = container && container->mounts.count,
 		};
 		study_spec(&all[i]);
-		/* Replicas that share a path of the host will stay with it. */
+		/* Replicas that share a path of the host will stay on that host, so treat the path
+		 * as a host-dependent setting. */
 		if (!all[i].host_need && all[i].has_new_data && !persistent_needs_spread(spec))
 			all[i].host_need = affinity_label_find(&all[i].needs, AFFINITY_HOST);
 	}

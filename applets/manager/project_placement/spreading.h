@@ -13,7 +13,7 @@
 struct spreading_move {
 	const char *project;
 	const char *from, *to; /* ids of nodes */
-	/* the data or setting because of which only an operator may move it, or NULL */
+	/* the data or setting that lets only an operator move the project, or NULL */
 	const char *hold;
 };
 

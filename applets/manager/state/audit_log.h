@@ -32,7 +32,7 @@ struct audit_entry {
 struct audit_log {
 	char **ring; /* private: made at first use */
 	uint64_t last; /* read: the newest entry's number; the first one ever had 1 */
-	uint32_t count; /* read */
+	uint32_t count; /* callers may read it: the number of entries */
 };
 
 void audit_log_done(struct audit_log *log);

@@ -26,8 +26,8 @@ struct group {
 	int is_cut; /* the group has more than SHARE_GROUP_MAX services, and was truncated */
 };
 
-/* Returns the service's group, in `a`. The given service is used instead of its version in the
- * state, if there is one. */
+/* Returns the service's sidecar group, in `a`. If the state has another version of the service, the
+ * group contains the given version instead. */
 struct group group_find(struct arena *a, const struct state *s, const struct service *service);
 /* Returns the member with this name, or NULL. */
 const struct group_member *group_find_member(const struct group *group, const char *name);

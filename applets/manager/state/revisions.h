@@ -31,7 +31,8 @@ struct revision {
 	const char *stack;
 	uint64_t number; /* from 1 */
 	const char *by;
-	/* if `by` is only claimed, the login that has claimed it; or else NULL */
+	/* the authenticated user, if the client has claimed a different name in `by`; or else
+	 * NULL */
 	const char *author;
 	struct provenance origin;
 	int outcome; /* enum revision_outcome */
@@ -68,7 +69,7 @@ struct revision {
 	 * too large. */
 	struct list services;
 	struct list networks; /* struct network: those of the services */
-	int captures; /* only in a log entry: both lists are taken from the state */
+	int captures; /* only in a Raft log entry: fill `services` and `networks` from the state */
 };
 
 extern const struct table revisions_table;
@@ -84,8 +85,9 @@ const struct revision *revisions_next(const struct state *s, const char *stack, 
 const struct revision *revisions_newest(const struct state *s, const char *stack);
 /* Returns the stack's revision with this number, or NULL. */
 const struct revision *revisions_find(const struct state *s, const char *stack, uint64_t number);
-/* Returns when the history of this newest revision began, in Unix ns. That time never changes, and
- * tells the history from an earlier one of the same name. */
+/* Returns when a stack's history began, in Unix ns, given the stack's newest revision. That time
+ * never changes, so it distinguishes this history from that of an earlier stack with the same
+ * name. */
 int64_t revisions_began_at(const struct revision *newest);
 /* Returns true if the stack has a service. After `compose down`, it has only a history. */
 bool revisions_has_services(const struct state *s, const char *stack);

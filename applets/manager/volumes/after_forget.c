@@ -11,7 +11,7 @@ static const struct volume_copy *find_usable_copy(const struct state *s, const s
 	 * given up with it. */
 	if (v->arrival && !volume_unpacks_import(v))
 		return nullptr;
-	/* Only the operator's command lets tasks return to a copy of any age. */
+	/* Tasks return to a copy of any age only after the operator's `volume forget`. */
 	if (!v->loss || v->loss->cause != LOSS_FORGOTTEN)
 		return nullptr;
 	return whole_copy_find(s, v, copy);

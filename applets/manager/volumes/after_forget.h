@@ -22,7 +22,8 @@ enum after_forget_kind {
 
 struct after_forget {
 	enum after_forget_kind kind;
-	const struct volume_holder *holder; /* for the three kinds that name one, else nullptr */
+	/* only for CHOSEN_HOLDER, FORMER_HOME and REPLICAS_DATA */
+	const struct volume_holder *holder;
 	const struct volume_copy *copy; /* only for AFTER_FORGET_COPY */
 };
 

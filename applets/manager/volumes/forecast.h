@@ -11,22 +11,25 @@
 enum fate_kind {
 	FATE_ELSEWHERE, /* another node gets a new task */
 	FATE_MOVES, /* to the copy's node, with the current data; in an outage, with the copy */
-	FATE_RUNS_ON, /* only in a drain: it should move, and cannot */
+	/* only in a drain: the service cannot move, so it keeps running on the node */
+	FATE_RUNS_ON,
 	FATE_STOPS,
 };
 
 struct fate {
 	enum fate_kind kind;
 	const char *to; /* FATE_MOVES: id of the node */
-	const char *why; /* may be NULL, unless the service runs on or stops */
-	/* data or a host-dependent setting pins it, which an operator's move would take along */
+	/* the reason; always set for FATE_RUNS_ON and FATE_STOPS, otherwise may be NULL */
+	const char *why;
+	/* data or a host-dependent setting pins the service; an operator's move would take both
+	 * along */
 	int is_held;
 };
 
 struct forecast {
 	const struct service *service;
 	struct fate drain, outage;
-	int is_with_project; /* in a drain, it waits until its whole project can leave */
+	int is_with_project; /* in a drain, the service waits until its whole project can leave */
 };
 
 /* Returns a struct forecast for each service that runs on the node, sorted by name. */

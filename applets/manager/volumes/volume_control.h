@@ -22,11 +22,12 @@
 #include "applets/manager/volumes/set_faults.h"
 
 struct volume_control {
-	uint64_t era; /* set by the caller: the period between restores of the managers */
-	/* set by the caller: a moment at which the swarm's time may have stood still, or 0 */
+	uint64_t era; /* set by the caller: a number that rises with each restore of the managers */
+	/* Set by the caller: the swarm's time at the election, if the leader's clock was behind it;
+	 * or else 0. Such a leader cannot tell how long the swarm had no leader. */
 	int64_t gap_ns;
 	struct job_reports reports; /* the caller must forget the reports about a removed task */
-	struct set_faults faults; /* read */
+	struct set_faults faults; /* the caller may read this field */
 	/* private, like all below: the queue for the services that must react */
 	struct work_queue *queue;
 	struct map due; /* ids of volumes to check */
@@ -65,8 +66,8 @@ struct volume;
 /* Notes that the nodes have confirmed that v's failover copy is still current. Returns true if a
  * pass of the control loops must follow. */
 bool copies_confirmed(struct volume_control *c, const struct volume *v);
-/* Treats each copy in a node's list as the report of that copy, which may have been lost with a
- * leader. `a` is scratch memory. */
+/* Treats each copy in a node's list of volumes as a report that the copy is complete, because the
+ * original report may have been lost in a change of leader. `a` is scratch memory. */
 void copies_note_listed(struct volume_control *c, const struct state *s, struct arena *a,
 			const char *node_id, const struct session_holdings *in, int64_t wall_ns);
 /* Validates a spec's labels for copies, for the API. Returns 0, or ERR_INVALID with msg. `a` is

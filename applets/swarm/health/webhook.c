@@ -155,7 +155,8 @@ static int read_hook_url(struct hook_post *p, struct errmsg *msg)
 		p->request.url = build_discord_url(p);
 	if (p->format != NOTIFY_TELEGRAM)
 		return 0;
-	(void)http_query_find(p->query, "chat_id", p->arena, &p->chat_id); /* or it stays empty */
+	/* chat_id stays empty if it is absent */
+	(void)http_query_find(p->query, "chat_id", p->arena, &p->chat_id);
 	if (!p->chat_id.len || !has_path_ending(p, "/sendMessage"))
 		return errmsg_set(msg, ERR_INVALID, "for Telegram, its URL must be " TELEGRAM_URL);
 	p->request.url = cut_hook_query(p);
@@ -272,7 +273,7 @@ static void fill_hook_body(struct hook_post *p)
 		add_ntfy_headers(p);
 		break;
 	case NOTIFY_GOOGLE_CHAT:
-		json_printf(&w, "{'text':%s}", text); /* it refuses every unknown member */
+		json_printf(&w, "{'text':%s}", text); /* Google Chat refuses unknown members */
 		break;
 	case NOTIFY_GOTIFY:
 		write_gotify_message(&w, p, text);

@@ -61,7 +61,8 @@ bool engine_state_describe(struct worker_engine *engine, const struct node_descr
 
 	if (engine->described && model_equal(&node_description_table, d, &engine->description))
 		return false;
-	old = engine->description_arena; /* d may be in it */
+	/* freed only after the copy, because d may point into it */
+	old = engine->description_arena;
 	arena_init(&engine->description_arena);
 	engine->description = *(struct node_description *)model_copy(&engine->description_arena,
 								     &node_description_table, d);

@@ -10,7 +10,8 @@
 #include "applets/worker/network/seal_rules.h"
 
 enum {
-	AWAITED_QUIET_MS = 3000, /* a usual start is over by then, and needs no further report */
+	/* no reason is reported before this time, in which a usual start finishes */
+	AWAITED_QUIET_MS = 3000,
 	AWAITED_REVIEW_MS = 1000,
 };
 
@@ -71,7 +72,7 @@ static const char *explain_created(struct lifecycle *life, const struct worker_t
 	return "the managers have not allowed its start";
 }
 
-/* Returns NULL if the task only waits for its turn. */
+/* Returns why the task waits in its current phase, or NULL if it only waits for its turn. */
 static const char *explain_phase(struct lifecycle *life, const struct worker_task *t)
 {
 	switch (t->phase) {

@@ -128,7 +128,8 @@ void closed_ports_record(struct data_plane *d, struct plane_record *r, const str
 		add_route_listens(r, route);
 		route_free(route);
 	}
-	d->nodes_due |= route_ports != hash_route_ports(r); /* for isolation_networks */
+	/* isolation_networks must see changed ports */
+	d->nodes_due |= route_ports != hash_route_ports(r);
 	for (uint32_t i = 0; i < map->port_count; i++) {
 		const struct netmap_port *p = &map->ports[i];
 		const struct plane_listen listen = { .address = p->address,
@@ -196,7 +197,7 @@ static void name_closed_routes(const struct data_plane *d, struct slice rules,
 {
 	int has_traefik = has_traefik_record(d), has_keys = has_own_tls_keys(d);
 	int is_public = has_public_ipv6(d);
-	struct map asked; /* many routes have the same port */
+	struct map asked; /* the ports that were checked already, since many routes share a port */
 
 	map_init(&asked);
 	for (struct map_entry *e = map_first(&d->records); e; e = map_next(e)) {

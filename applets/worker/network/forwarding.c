@@ -1,6 +1,7 @@
 /* Implements forwarding.h. A connection that comes from another node's gateway has that node's
- * conntrack zone (rules_table.c). All other translations happen at the node where a connection
- * begins, so one with a zone and a translated destination is a forwarded one. */
+ * conntrack zone (rules_table.c). Every other destination NAT happens on the node where the
+ * connection begins. So the rules recognize a forwarded connection by its having both a zone and a
+ * translated destination. */
 #include "applets/worker/network/forwarding.h"
 #include <endian.h>
 #include <linux/netfilter.h>
@@ -62,7 +63,8 @@ static void load_client_address(struct nft_rule *rule)
 	nft_ct(rule, NFT_CT_SRC_IP, NFT_ORIGINAL, NFT_REG_1);
 }
 
-/* Adds a chain that writes the loaded address at the client's end of each packet. */
+/* Adds a chain that replaces the client's address in each packet: the source of a request, or the
+ * destination of a reply. `load` adds the expression that yields the new address. */
 static void add_exchange_chain(struct buf *out, struct nft_table table, const char *chain,
 			       void (*load)(struct nft_rule *))
 {

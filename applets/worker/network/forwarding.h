@@ -24,7 +24,8 @@ uint32_t forwarding_stand_in(const struct netmap_node *node);
 bool forwarding_is_virtual_address(const struct data_plane *d, const struct netmap_network *network,
 				   const struct netmap_task *task);
 
-/* These add sets and chains to a new table, and a rule to each chain that the caller names. */
+/* The next three functions add sets and chains to a new nftables table, and a rule to each chain
+ * that the caller names. */
 
 /* `chain` belongs to the hook "prerouting", after NAT. Forwarded connections skip the rest of
  * it. */

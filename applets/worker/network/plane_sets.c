@@ -16,7 +16,8 @@ const struct nft_set plane_sets[PLANE_SETS] = {
 	/* Pairs (task, same task) for this node's tasks: a task may connect to its own service and
 	 * reach itself. */
 	[SET_SELF] = { "self", 0, NFT_TYPE_ADDRESS_PAIR, 0, 8, 0 },
-	/* Other nodes' tasks whose answers to a client's own address would not come back here. */
+	/* Other nodes' tasks whose replies would not return through this node if they saw the
+	 * client's own address. Connections to these tasks are masqueraded. */
 	[SET_ASTRAY] = { "astray", 0, NFT_TYPE_ADDRESS, 0, 4, 0 },
 	/* The addresses of other nodes' tasks in the ingress network. */
 	[SET_AFAR] = { "afar", 0, NFT_TYPE_ADDRESS, 0, 4, 0 },

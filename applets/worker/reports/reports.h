@@ -21,7 +21,7 @@ struct status_reports {
 	int left; /* this session has been told that the node has left */
 	/* the problem lists' total change count at this session's last report */
 	uint64_t problems_sent;
-	int has_sent_problems; /* the leader has a list that is not empty */
+	int has_sent_problems; /* the last list of problems sent to the leader was not empty */
 	/* the number and session of the last load report that was sent */
 	uint64_t load_number, load_session;
 	uint64_t sent_ms, report_ms;

@@ -8,7 +8,7 @@ struct task_payloads {
 	const struct worker_engine *engine;
 	struct worker_tasks *tasks;
 	struct map all; /* id -> data of a secret or config */
-	int is_due; /* a payload may have lost its last living task */
+	int is_due; /* the last living task that uses a secret or config may have ended */
 };
 
 void payloads_done(struct task_payloads *payloads);

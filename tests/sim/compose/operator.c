@@ -319,7 +319,7 @@ static void act_change_laptops(struct operator_run *o)
 	if (o->serving != o->newest)
 		return;
 	console_demand(c, "swarmbox compose up --wait");
-	o->former = NULL; /* another checkout may make a revision */
+	o->former = NULL; /* `up` from another checkout may have created a revision */
 }
 
 /* Writes data with `exec` or `run`. A container of `run` has the checkout's settings, and an
@@ -336,7 +336,8 @@ static void act_write(struct operator_run *o)
 		a, "swarmbox compose -p shop %s %s sh -c 'echo %d >> %s'",
 		runs ? "run --rm" : "exec", is_upload ? r->site : r->db, o->ledger.count, file);
 
-	if (r->has_copy) { /* a failover loses what the copy lacks */
+	/* no mishap here: a failover would lose a write that was not copied yet */
+	if (r->has_copy) {
 		console_demand(o->console, "%s", command);
 		console_step(o->console, "after 25 s");
 	} else {

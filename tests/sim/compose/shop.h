@@ -10,7 +10,7 @@ enum shop_part {
 	PART_PAGE, /* in a read-only folder */
 	PART_INI, /* a writable file */
 	PART_SETTINGS, /* in a writable folder, which also gets uploads */
-	PART_PLUGIN, /* beside it, in some releases only */
+	PART_PLUGIN, /* in the same folder as PART_SETTINGS, in some releases only */
 	SHOP_PARTS,
 };
 
@@ -24,7 +24,8 @@ struct shop_release {
 
 	int number;
 	const char *parts[SHOP_PARTS]; /* the text of each part, or NULL if the release lacks it */
-	const char *flaw; /* the keyword of programs.h that one part contains, or NULL */
+	/* the keyword (programs.h) in one part that makes the release fail, or NULL */
+	const char *flaw;
 	const char *site, *db; /* the services' names */
 	int replicas; /* of the site */
 	/* A new db_version replaces the database's container, and a new `volume` its volume. */

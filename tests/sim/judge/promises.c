@@ -1,7 +1,8 @@
 /* What the manual promises if only a volume's home is lost. Implements the promises part of
  * private.h.
  *
- * These rules have no excuses, so they apply only to a drill: no other fault is near in time. */
+ * The judge accepts no other fault as an excuse for breaking these rules. So they apply only to a
+ * drill, in which one host is lost and no other fault is near in time. */
 #include "private.h"
 
 /* The time that the judge allows for one copy. Without faults, a simulated copy takes at most 0.4
@@ -63,7 +64,7 @@ void promises_start(struct judge *j, struct history *h, int machine)
 
 	for (const struct write *w = h->newest; w && w != found; w = w->before)
 		first_lost = w;
-	/* losses.c judges a start without any copy. */
+	/* `found` is NULL if the task has started without any copy; losses.c judges that case. */
 	if (found && first_lost && first_lost->at_us < h->kept_us)
 		judge_rule(j, EXCUSE_NONE, "the failover of volume %s loses the writes of %ju s",
 			   h->name, (h->drilled_us - first_lost->at_us) / SECOND_US);

@@ -71,7 +71,8 @@ TEST(a_released_folder_has_its_key_its_home_and_its_mark)
 	CHECK_STR(v->key, "notes:./data");
 	CHECK_STR(home->host, "h1");
 	CHECK_INT(home->generation, 0x1a2c4025332);
-	CHECK_INT(home->step, 5); /* three releases, and two restarts */
+	/* the version counter has counted three releases and two restarts */
+	CHECK_INT(home->step, 5);
 }
 
 TEST(released_repositories_have_their_plan_and_snapshots)
@@ -132,7 +133,8 @@ static void check_assignments(const char *folder)
 	golden_compare_assignments(&arena, buf_slice(&text), buf_slice(&again));
 	CHECK(strings_have(&assigned, "web"));
 	CHECK(strings_have(&assigned, "shop"));
-	CHECK(strings_have(&assigned, "bm90IGEgcmVhbCBwYXNzd29yZA==")); /* not a real password */
+	/* the base64 of "not a real password" */
+	CHECK(strings_have(&assigned, "bm90IGEgcmVhbCBwYXNzd29yZA=="));
 }
 
 TEST(a_released_workers_assignments_have_its_task_network_and_secret)

@@ -192,14 +192,15 @@ static void begin_years(struct years *y, const char *options)
 	rng_init(&y->rng, 1);
 }
 
-/* The swarm's time follows a clock that jumps ahead, and stays ahead when that is set back. */
+/* Simulates hourly backups. The leader's clock jumps ahead and is later set back; the swarm's time
+ * follows the jump, and then stays ahead. */
 static void run_years(const char *options, int is_pruned)
 {
 	struct years y = { 0 };
 	uint64_t days = DAYS;
 
 	(void)slice_to_u64(slice_of(getenv("OFFSITE_DAYS")), UINT16_MAX,
-			   &days); /* or the default */
+			   &days); /* keeps the default if the variable is not set */
 	begin_years(&y, options);
 	for (uint64_t hour = 0; hour < 24 * days && !unit_failed(); hour++) {
 		if (hour == 8 * days)
@@ -212,7 +213,8 @@ static void run_years(const char *options, int is_pruned)
 		if (hour % 25 == 24 || hour + 1 == 24 * days)
 			restore_listed_backups(&y);
 	}
-	CHECK(!is_pruned || bucket_count(y.s) < 200 + 3 * 24 * 7); /* with a week's expired ones */
+	/* allows for a week's expired snapshots */
+	CHECK(!is_pruned || bucket_count(y.s) < 200 + 3 * 24 * 7);
 	repository_find(y.state, OFFSITE_STATE)->plan->sweep_asked_at = y.wall_ns;
 	run_next_hour(&y);
 	CHECK(is_pruned ? bucket_count(y.s) < 200 : bucket_count(y.s) >= days * 24 * 3);

@@ -180,12 +180,13 @@ static const struct visit visits[] = {
 
 /* The routes other than GET that leave no entry in the audit log. */
 static const char *const unrecorded[] = {
-	/* They concern one host, work without a leader, and go to that host's log. */
+	/* These routes concern one host and work without a leader, so they write to the host's own
+	 * log. */
 	"/swarm/init", "/swarm/join", "/swarm/leave", "/swarm/unlock",
-	/* They change nothing in the swarm. */
+	/* These routes change nothing in the swarm. */
 	"/_ping", "/secrets/compare", "/configs/compare", "/swarm/enrol/{}",
 	"/containers/create", "/networks/{}/connect", "/networks/{}/disconnect",
-	/* They continue an operation that already has an entry. */
+	/* These routes continue an operation that already has an audit entry. */
 	"/swarm/exec/{}", "/nodes/{}/engine", "/swarm/logins/{}/used", "/swarm/volumes/{}/copy",
 };
 /* clang-format on */
@@ -244,7 +245,7 @@ static const char *send_as_ann(const char *method, const char *path, const char 
 
 	if (kill_us)
 		scenario_do(s, arena_printf(&s->arena, "host%d starts", number));
-	while (s->calls) /* a stream that stays open */
+	while (s->calls) /* close the streams that have stayed open */
 		scenario_give_up(s, s->calls->number);
 	scenario_do(s, "after 4 s");
 	return happened;
@@ -277,7 +278,7 @@ static void walk_routes(int kills_leaders)
 			answer = send_as_ann(v->method, v->path, v->body, 0);
 		const char *added = list_entries("") + known;
 
-		/* The outcome of a start repeats its entry. */
+		/* A start is logged twice: when it is requested, and with its outcome. */
 		const int is_start = strstr(v->entry, "start: ") != NULL;
 		const char *second = strchr(added, '\n') + 1;
 
@@ -389,7 +390,8 @@ TEST(a_key_is_shown_without_a_leader_and_recorded_with_one)
 	CHECK_STR(list_entries(""), "swarm join-token: \n");
 	scenario_do(s, "host1 is killed");
 	scenario_do(s, "host3 is killed");
-	for (int i = 0; i < 2; i++) { /* at once, and when the manager knows that it is alone */
+	/* ask at once, and again when the manager knows that it is alone */
+	for (int i = 0; i < 2; i++) {
 		const char *answer = scenario_ask(s, scenario_host(s, "host2"), "GET",
 						  "/swarm?" ANN "&tokens=1&stale", "", &status);
 

@@ -205,7 +205,7 @@ static void leave_folder(struct walk *w, const char *root)
 	struct level *l = &w->levels[--w->depth];
 
 	job_check(dir_close(&l->names), root);
-	if (l->end) /* else the listing has owned the descriptor */
+	if (l->end) /* if the folder was listed instead, dir_close has closed the descriptor */
 		close(l->fd);
 }
 
@@ -349,7 +349,7 @@ static void step_by_base(struct walk *w, struct level *l)
 	l->next = w->scan->base->nodes[known].end;
 	if (w->store && w->depth == 1 &&
 	    slice_is(manifest_index_entry(w->scan->base, known).name, TRACKED_IN_COPY))
-		return; /* capture_tree has added it */
+		return; /* skip the record of tracked files, which capture_tree has added already */
 	if (!l->has_moved && is_assumed_entry(w, known)) {
 		assume_tree(w, known);
 		return;

@@ -25,7 +25,8 @@ enum scan_kind {
 	SCAN_CHOSEN,
 };
 
-/* The caller zeroes it, and sets the fields up to `room_bytes`. */
+/* The input and the results of one scan. The caller zeroes the struct, and sets the fields up to
+ * `room_bytes`. */
 struct scan {
 	enum scan_kind kind;
 	/* the folders of the order's volumes; NULL for a volume that the engine lacks */

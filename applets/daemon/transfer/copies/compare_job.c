@@ -36,9 +36,11 @@ uint64_t compare_job_fingerprint(const char *folder)
 	while (dir_next(&d)) {
 		struct stat st = {};
 
-		(void)fstatat(d.fd, d.name, &st, AT_SYMLINK_NOFOLLOW); /* else the sum differs */
+		/* a failure changes the sum too */
+		(void)fstatat(d.fd, d.name, &st, AT_SYMLINK_NOFOLLOW);
 		const int64_t facts[] = { (int64_t)st.st_ino, st.st_size,
-					  volume_reader_ctime_ns(&st) }; /* a rename alters it */
+					  /* a rename changes the ctime too */
+					  volume_reader_ctime_ns(&st) };
 
 		manifest_hash((struct slice){ (const char *)facts, sizeof(facts) }, hash);
 		sum += bytes_get_u64(hash);
@@ -93,7 +95,9 @@ static bool passes_inspection(struct copy_job *copy, const struct idle_copy *c, 
 	int status = -1;
 
 	if (pid == 0) {
-		/* The output is the job's result. The fetch that follows reports any error. */
+		/* Discard the child's output, which would otherwise become the job's result. After
+		 * a failed inspection, the copy is fetched again, and that job reports any
+		 * error. */
 		const int fd = open("/dev/null", O_WRONLY);
 
 		if (fd < 0 || dup2(fd, STDOUT_FILENO) < 0)
@@ -164,7 +168,8 @@ static bool is_copy_current(struct copy_job *copy, const struct idle_copy *c,
 			return false;
 		roots[i] = volumes[i].root;
 	}
-	/* The file's digest is not verified: a damaged manifest differs from the volumes. */
+	/* The digest at the file's end is not verified. A damaged manifest would differ from the
+	 * volumes, so the comparison below fails anyway. */
 	const struct slice file =
 		spill_load(job, arena_printf(&job->arena, "%s/" STORED_COPY, c->slot));
 	const bool is_whole = file.len >= MANIFEST_HEAD + SHA256_LEN;

@@ -19,19 +19,21 @@ enum { MOVE_OFFER_MAX = 2 << 20 }; /* bytes; half of them are for one file's att
 enum move_offer_kind {
 	MOVE_OFFER_QUESTION =
 		1, /* a file's entry without data; asks if the target has that inode and ctime */
-	MOVE_OFFER_SAME, /* such an entry, whose attributes and data the target has */
+	/* a file's entry without data, because the target has its attributes and data */
+	MOVE_OFFER_SAME,
 	MOVE_OFFER_BLOCK, /* the BLAKE2b digest of the next file's next block */
-	MOVE_OFFER_ENTRY, /* an entry; a file's data are the blocks since the last entry */
+	/* a manifest entry; a file consists of the blocks offered since the last entry */
+	MOVE_OFFER_ENTRY,
 };
 
 struct move_offer_reader {
 	const struct manifest_index *base; /* the target's earlier manifest; set by the caller */
-	/* set by the caller, as is the next field */
+	/* has_blocks and its context are set by the caller */
 	bool (*has_blocks)(void *context, struct slice hashes);
 	void *context;
 	/* the manifest so far, which callers may read; complete once move_offer_is_whole is true */
 	struct buf manifest;
-	/* the answer to the last offer, and the digests of the blocks that it lacks */
+	/* the reply to the last offer, and the digests of the blocks that the target lacks */
 	struct buf answer, wanted;
 	struct buf hashes; /* private, as are the following */
 	struct append_map firsts;
@@ -39,7 +41,8 @@ struct move_offer_reader {
 	uint32_t volume;
 };
 
-/* Call it on a zeroed struct with the first two fields. max: of the manifest, in bytes. */
+/* Initializes a reader that is zeroed, except for the fields that the caller sets. `max` is the
+ * largest size of the manifest, in bytes. */
 void move_offer_init(struct move_offer_reader *r, uint64_t generation, size_t max);
 void move_offer_done(struct move_offer_reader *r);
 /* Processes one offer. Returns 0, ERR_CORRUPT, or ERR_LIMIT if the manifest grows too large. */

@@ -58,7 +58,8 @@ void manifest_file_write(int folder_fd, const char *name, struct slice manifest)
 	    !write_in_pieces(fd, (struct slice){ hash, SHA256_LEN }) || fsync(fd) < 0) {
 		int why = errno;
 
-		(void)unlinkat(folder_fd, UNFINISHED, 0); /* or the next write replaces it */
+		/* if this fails, the next write replaces the file */
+		(void)unlinkat(folder_fd, UNFINISHED, 0);
 		errno = why;
 		job_check(-1, name);
 	}

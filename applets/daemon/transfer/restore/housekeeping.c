@@ -87,7 +87,8 @@ static void check_folders(struct job_volumes *volumes)
 		if (*name == '/' && v->exists) {
 			marks_require(volumes, name, v);
 			folders_note_disk(volumes, name);
-		} else if (!v->unseen) { /* the engine creates the rest */
+		} else if (!v->unseen) {
+			/* the engine creates the folders below the project's folder */
 			release_paths_make_top(volumes->job, name);
 		}
 	}
@@ -135,7 +136,7 @@ void housekeeping_check(struct job_volumes *volumes)
 
 void housekeeping_empty(struct job_volumes *volumes, const char *name, const char *root)
 {
-	(void)restore_target_make_empty(volumes, root); /* marks_replace knows its name */
+	(void)restore_target_make_empty(volumes, root); /* marks_replace finds the result by name */
 	volumes->job->note = arena_printf(&volumes->job->arena, "volume %s begins empty", name);
 	if (volumes->items->is_file)
 		single_file_replace(volumes, root, NULL);
@@ -143,13 +144,13 @@ void housekeeping_empty(struct job_volumes *volumes, const char *name, const cha
 		marks_replace(volumes, root);
 }
 
-/* Returns true if the content is the user's own, which the swarm never empties. */
+/* Returns true if the volume's content is the user's own, which the swarm never empties. */
 static bool must_keep_content(const struct job_volume *v, bool is_known_file)
 {
-	/* A device or a driver's storage was there before the volume. */
+	/* Keep the content of a device or a driver's storage, which existed before the volume. */
 	if (v->is_foreign)
 		return true;
-	/* A single file that exists may be a program's settings. */
+	/* Keep a single file that exists, because it may be a program's settings. */
 	if (is_known_file || v->is_file)
 		return access(v->place, F_OK) == 0;
 	return false;
@@ -233,8 +234,8 @@ void housekeeping_remove(struct job_volumes *volumes)
 
 	if (volumes->items->exists)
 		refuse_other_users(job, name, users);
-	/* free the copies first, because the managers stop repeating the order once the engine
-	 * lacks the volume */
+	/* Delete the volume's stored copies first. Once the engine lacks the volume, the managers
+	 * stop repeating this job, so copies that were left would stay. */
 	stored_copies_free(job, name);
 	if (!volumes->items->exists)
 		return;

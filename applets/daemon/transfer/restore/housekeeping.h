@@ -14,9 +14,10 @@ struct job_volumes;
 void housekeeping_check(struct job_volumes *volumes);
 /* Carries out TRANSFER_CLEAR. A user's device or single file keeps its content. */
 void housekeeping_clear(struct job_volumes *volumes);
-/* Carries out TRANSFER_REMOVE. Without deletes_files, a folder is only forgotten. */
+/* Carries out TRANSFER_REMOVE. A host's folder keeps its files unless the order has deletes_files;
+ * the node only forgets the folder. */
 void housekeeping_remove(struct job_volumes *volumes);
-/* Replaces the content of the order's only volume by an empty one. `root` is the result of
- * restore_target_outdated. */
+/* Empties the only volume that the managers' order names. `root` is the volume's folder or file, as
+ * returned by restore_target_outdated. */
 void housekeeping_empty(struct job_volumes *volumes, const char *name, const char *root);
 #endif

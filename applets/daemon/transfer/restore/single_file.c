@@ -22,7 +22,8 @@ void single_file_expect(struct job_volumes *volumes, const char *name, struct sl
 		folders_expect_file(volumes, name);
 }
 
-/* Returns true if nothing is lost when the present file is deleted for that entry of a copy. */
+/* Returns true if the file at `place` can be deleted without loss, because it equals `e`, the entry
+ * of a copy that replaces it. e may be NULL. */
 static bool is_present_file_redundant(struct job *job, const char *place,
 				      const struct manifest_entry *e)
 {
@@ -41,9 +42,9 @@ void single_file_replace(struct job_volumes *volumes, const char *place,
 	const char *fresh = marks_fresh(volumes, place);
 
 	if (access(place, F_OK) < 0) {
-		/* Without an old file, marks_settle cannot detect this exchange. If the job ends
-		 * before it writes the mark, this note keeps the file from being mistaken for the
-		 * user's. */
+		/* Without an old file, marks_settle cannot detect that this replacement was
+		 * interrupted. So record the new file first: if the job ends before it writes the
+		 * version counter, the record keeps the file from being mistaken for the user's. */
 		replaceable_note(volumes, place, fresh);
 		if (!volumes->is_unconfined)
 			(void)selinux_share(fresh); /* on failure, `doctor` reports the mount */
@@ -60,7 +61,7 @@ void single_file_copy(struct job *job, const char *from, const char *to)
 	const int in = job_check(open(from, O_RDONLY), from);
 	struct stat st;
 
-	(void)unlink(to); /* it seldom exists */
+	(void)unlink(to); /* errors are ignored: the target seldom exists */
 	const int out = job_check(open(to, O_WRONLY | O_CREAT | O_EXCL, 0600), to);
 
 	job_check(fstat(in, &st), from);

@@ -87,7 +87,7 @@ static void copy_acl(const char *from, const char *to, const char *name)
 	if (size >= 0)
 		(void)lsetxattr(to, name, value, (size_t)size, 0); /* best effort */
 	else if (errno == ENODATA)
-		(void)lremovexattr(to, name); /* it seldom exists */
+		(void)lremovexattr(to, name); /* may fail: `to` seldom has the ACL */
 }
 
 /* Errors in setting the metadata are ignored. A job that only undoes an interrupted exchange lacks

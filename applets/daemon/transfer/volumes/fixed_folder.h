@@ -15,7 +15,8 @@ struct job;
 /* Returns true for a folder that is a mount point, or lies directly in the root directory. A
  * container's own mount does not count. It also works in a confined job. */
 bool fixed_folder_is(struct job *job, const char *path);
-/* Returns true if this absolute path, which may be missing, is a name in the root directory. */
+/* Returns true if this absolute path, which need not exist, is directly in the root directory, as
+ * /data is. */
 bool fixed_folder_is_at_top(struct job *job, const char *path);
 /* Moves the entries of one folder into another, durably; a repeated call continues. It leaves
  * those for which measure_is_no_data holds, and those whose name is taken. */

@@ -12,7 +12,9 @@
 
 enum {
 	ADAPTIVE_GZIP_PIECE_MAX = 128 << 10, /* before compression; both ends must agree */
-	ADAPTIVE_GZIP_LINK_BYTES_US = 32, /* above this rate, the receiver is the likelier limit */
+	/* bytes per microsecond; above this rate, the receiver is probably the limit, not the
+	 * link */
+	ADAPTIVE_GZIP_LINK_BYTES_US = 32,
 };
 
 /* One end of a connection. All fields are private. */

@@ -89,7 +89,8 @@ static const char *judge_age_at(const struct set_policy *policy, const struct vo
 
 /* ---- the decision ---- */
 
-/* Returns since when the home is lost, also before failover_run has stored that. */
+/* Returns when the volumes' home was lost. It also works before failover_run has stored that
+ * time. */
 static int64_t find_lost_at(const struct set_step *x)
 {
 	const struct node *home = members_home(x);
@@ -109,7 +110,7 @@ static const char *judge_copy_age(const struct set_step *x, const struct volume_
 		return judge_age_at(policy, copy, find_lost_at(x));
 	struct volume_copy worst = *copy;
 
-	worst.err = "its home is lost"; /* after the loss, the next copy fails */
+	worst.err = "its home is lost"; /* assume that the copy after the loss has failed */
 	if (worst.copied_at > x->wall_ns - policy->every_ns)
 		worst.copied_at = x->wall_ns - policy->every_ns;
 	if (!judge_age_at(policy, &worst, time_after(x->wall_ns, x->event->notice_ns)))
@@ -167,7 +168,7 @@ static enum failover_state classify_failover(const struct set_step *x, const str
 	/* The home can always unpack its own copy. A move follows if the tasks cannot run there. */
 	const bool is_own_copy = peer == members_home(x) && peer->status.state == NODE_READY;
 
-	/* Any other node must be ready and active. */
+	/* Unless it is the home, the copy's node must be ready and active. */
 	if (!is_own_copy && !node_query_is_open(peer))
 		return FAILOVER_PEER_CLOSED;
 	/* The node must also meet the constraints of all tasks. */
@@ -272,7 +273,7 @@ static void fail_over(struct set_step *x, const struct failover *f)
 		x->set = set;
 		if (is_intact)
 			has_intact = true;
-		else /* it was empty, and begins again beside the others */
+		else /* a lost volume without data starts empty on the copy's node */
 			volume_home(v)->standing = HOLDER_LEFT;
 	}
 	arrivals_hand_over(x, replication_folder(set, f->covered, f->copy), *f->copy);
@@ -296,7 +297,8 @@ static void note_lost_at(struct set_step *x)
 	struct volume_set *set = x->set;
 	const struct node *home = members_home(x);
 
-	/* The home lacks data or was removed, and no record tells since when. */
+	/* If the home is not down, it lacks the data or was removed. Nothing records since when, so
+	 * use the current time. */
 	if (!home || home->status.state != NODE_DOWN) {
 		if (!set->lost_at)
 			set->lost_at = x->wall_ns;
@@ -310,8 +312,8 @@ static void note_lost_at(struct set_step *x)
 		set->lost_at = home->meta.updated_at;
 }
 
-/* Uses the home's own copy if the home is up and the copy's node was removed. A sender keeps what
- * it has sent. */
+/* If the copy's node was removed and the home is up, uses the copy on the home instead. The home
+ * has one, because a node keeps the last copy that it has sent. */
 static void fall_back_to_own_copy(struct set_step *x)
 {
 	struct volume_copy *copy = x->set->copy;
@@ -347,6 +349,6 @@ void failover_run(struct set_step *x)
 	case FAILOVER_PEER_CLOSED:
 	case FAILOVER_PEER_UNFIT:
 	case FAILOVER_PEER_BUSY:
-		break; /* only a change of the state ends these conditions */
+		break; /* set no timer: only a change of the state ends these conditions */
 	}
 }

@@ -51,10 +51,12 @@ static bool is_newest_data(const struct set_step *x, const struct volume *v,
 	const struct volume_holder *home = volume_home(v), *all = v->holders.items;
 	const struct node *n = home ? state_node(x->state, home->node_id) : nullptr;
 
-	/* The volume's home node is up, but has not listed its volumes since the restore. */
+	/* Decide nothing yet if the volume's home node is up, but has not listed its volumes since
+	 * the managers were restored. */
 	if (n && n->status.state != NODE_DOWN && n->counted_era != x->event->era)
 		return false;
-	/* Tasks are no longer pinned to one host's data. */
+	/* Ignore the copy if the volume is on shared storage, or exists separately on each node:
+	 * tasks then do not depend on one host's data. */
 	if (volume_is_shared(v) || pinned_is_used_on_each_node(x->state, v))
 		return false;
 	/* A host has the data from which the copy was made, or later data. */
@@ -84,8 +86,8 @@ static void take_as_copy(struct set_step *x, struct volume *v, const struct volu
 					      .step = find->step };
 	x->set->folder = find->folder;
 	x->set->names = find->volumes;
-	/* No known host has had the data since this copy was made, so it counts as lost from then
-	 * on. */
+	/* No known host has had the data since this copy was made, so the data counts as lost since
+	 * the time of the copy. */
 	if (is_on_home && !x->old_home)
 		x->set->lost_at = find->copied_at;
 }
@@ -137,9 +139,9 @@ static bool is_better_copy(const struct set_step *x, const struct volume *v,
 	/* A move or an import is replacing the content now. */
 	if (v->arrival && (v->arrival->from || v->import))
 		return false;
-	/* The state does not know when v's content was last replaced (lineage), so a copy with a
-	 * lower version counter may be of data that was given up. It counts only if nothing else is
-	 * left. */
+	/* If the state does not know when v's content was last replaced (v->lineage), a copy with a
+	 * lower version counter may contain data that was given up. Use such a copy only if the
+	 * home has lost its data. */
 	if (!known && !v->lineage && find->generation < v->generation)
 		return volume_is_missing(volume_home(v));
 	if (!known)

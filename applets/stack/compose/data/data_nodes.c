@@ -15,7 +15,7 @@ static bool has_data_that_counts(const struct volume_answer *v, const struct hol
 		return true;
 	case HOLDER_OWN:
 		return !h->is_empty;
-	case HOLDER_UNSORTED: /* if the volume has no home, this host may become it */
+	case HOLDER_UNSORTED: /* discovered data: this host may become the home if there is none */
 		return !h->is_empty && !*v->node_id;
 	case HOLDER_LEFT:
 	case HOLDER_DOOMED:

@@ -1,7 +1,8 @@
 /* data_nodes.h - finds the node that has a service's data. Pure.
  *
- * A task needs all its mounts on one host, and so do all tasks that share one. A new folder
- * anywhere else would keep them from starting.
+ * All mounts of a task must be on one host, and tasks that share a mount must run on the same host.
+ * So a service's new folder must be created on the node that has its other data, or its tasks could
+ * not start.
  */
 #ifndef SB_APPLETS_STACK_COMPOSE_DATA_DATA_NODES_H
 #define SB_APPLETS_STACK_COMPOSE_DATA_DATA_NODES_H

@@ -193,7 +193,7 @@ void release_plan_list_roots(struct release_plan *r)
 			struct bind_root *root =
 				release_plan_find_root(r, project_bind_at(d, i)->source);
 
-			if (root) /* also for a bind of `run -v` */
+			if (root) /* a bind of `run -v` uses its root too */
 				root->is_used = 1;
 		}
 	}

@@ -42,7 +42,7 @@
 struct bind_root {
 	/* From release_plan_list_roots: */
 	const char *path, *key;
-	const char *local; /* in this checkout, absolute */
+	const char *local; /* the root's absolute path in this checkout */
 	/* The root's first bind, a writable one if there is any, and its service. They are used in
 	 * messages, and to choose the owner of files. */
 	const struct declared_service *service;
@@ -69,7 +69,8 @@ struct bind_root {
 	const char *why_unsent; /* why `files` cannot be sent to a node, or NULL */
 	struct strings pointers; /* the paths in `files` that are Git LFS pointers */
 
-	/* From own_folder_choose. In a checkout, only is_replaced may be set. */
+	/* The next fields are set by own_folder_choose. For a root that stays in a checkout, only
+	 * is_replaced may be set. */
 	/* the root's path under /var/lib/swarmbox-projects, and the volume that contains that
 	 * path */
 	const char *source, *volume;
@@ -81,11 +82,13 @@ struct bind_root {
 	/* the first file in this checkout's root that is data, and no part of the release; or
 	 * NULL */
 	const char *untracked;
-	bool is_new; /* the swarm does not know its volume */
+	bool is_new; /* the swarm does not know the root's volume yet */
 	bool is_replaced; /* its data was replaced since the last `up`, for example by a restore */
-	/* Of a writable folder, by its node's last report (model/tracked.h): */
+	/* For a writable folder, the next two fields come from its node's last report
+	 * (model/tracked.h): */
 	struct strings tracked; /* the versions of the tracked files that the node has */
-	bool is_off_record; /* `tracked` differs from the last `up`, or a changed file was kept */
+	/* `tracked` differs from the project's record, or the node has kept a changed file */
+	bool is_off_record;
 
 	/* From release_sync.h: */
 	/* release_sync_check has shown that the root's node must write some file */
@@ -95,7 +98,8 @@ struct bind_root {
 	 * path */
 	bool is_absent;
 
-	bool sends_untracked; /* from untracked_content_choose */
+	/* the root's untracked content is sent too; set by untracked_content_choose */
+	bool sends_untracked;
 };
 
 struct release_plan {
@@ -107,21 +111,23 @@ struct release_plan {
 	int has_old_containers;
 	/* the project's record in the swarm; without an id if the swarm has none */
 	struct project_record stored;
-	/* Maps the key of each bound path, such as "shop:./data", to its volume's name. It is
-	 * stored.folders, plus the folders that only the services and volumes reveal, minus those
-	 * that the swarm has forgotten. */
+	/* Maps the key of each bound path, such as "shop:./data", to its volume's name. It starts
+	 * from stored.folders, adds the folders that only the deployed services and the volumes
+	 * show, and omits the folders that the swarm has forgotten. */
 	struct labels folders;
 	struct strings moved; /* former paths of the folders that have moved to this checkout */
 	struct strings env_file_names; /* the variables that .env set at the last `up` */
 	struct project_record next;
 	const char *first_home; /* id of the node that --home chooses (home_choice.h), or NULL */
-	/* From home_choice_ask: id of the node on which new folders begin. NULL: the swarm has one
-	 * node, or none that takes tasks. */
+	/* The id of the node on which new folders are created, from home_choice_ask. NULL if the
+	 * swarm has only one node, or no node that accepts tasks. */
 	const char *home;
 	bool is_home_settled; /* the project's services already run on `home` */
 	struct checkout checkout; /* what git says of this folder */
-	struct project_checkout here; /* this folder, as the record lists it */
-	bool is_checkout_confirmed; /* the user has just confirmed that it belongs to the project */
+	/* the description of this checkout for the record's list of checkouts */
+	struct project_checkout here;
+	/* the user has just confirmed that this checkout belongs to the project */
+	bool is_checkout_confirmed;
 	uint32_t file_mode; /* mode of the first compose file, which reveals the umask; or 0 */
 	struct list roots; /* struct bind_root */
 	struct list syncs; /* private to release_sync.c */

@@ -241,7 +241,8 @@ static bool has_data_to_delete(const struct volume_owner *o, const struct volume
 		*spared = add_to_list(a, *spared, ",", h->node_id);
 		hosts = add_to_list(a, hosts, " and ", h->host);
 	}
-	/* no host is spared; even if none has data, a node may still have a failover copy */
+	/* No host's data has to be kept. Delete a volume of the project even if no host has its
+	 * data, because a node may still have a failover copy. */
 	if (!hosts)
 		return has_own || volume_owner_has_mounted(o->project, volume);
 	cli_printf(cli, CLI_ERR,

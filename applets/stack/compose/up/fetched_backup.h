@@ -3,7 +3,8 @@
 #define SB_APPLETS_STACK_COMPOSE_UP_FETCHED_BACKUP_H
 #include "applets/stack/compose/project/project.h"
 
-/* Returns ERR_NOT_FOUND with msg if such a folder lacks a release's files that a chosen service
- * binds, and prints each of them; else 0. Call it before any bind is changed. */
+/* Checks the folder of a fetched backup. If it lacks release files that a chosen service binds,
+ * prints each of them, and returns ERR_NOT_FOUND with msg. Otherwise returns 0. Call it before any
+ * bind is changed. */
 [[nodiscard]] int fetched_backup_check(const struct project *p, struct errmsg *msg);
 #endif

@@ -234,9 +234,10 @@ static bool place_service_replicas(struct arena *a, const struct list *rooms,
 	return !left;
 }
 
-/* It refuses only if the lack of room is certain. The services that must stay on Compose's host are
- * placed first. The scheduler may pack the others better than this code, and a job frees its room
- * again, so each of them only has to fit by itself. The last round adds them up, for a warning. */
+/* Refuses only if the nodes certainly lack room. The services that must stay on the host where
+ * Compose runs them are placed first. Each other service only has to fit by itself, because the
+ * scheduler may pack them better than this code, and a finished job frees its room. The last round
+ * places them all together, and only warns if that fails. */
 int one_host_check_reservations(const struct project *p, const struct host *host,
 				struct errmsg *msg)
 {

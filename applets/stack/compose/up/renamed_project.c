@@ -1,9 +1,10 @@
-/* Implements renamed_project.h. A project that gets another name is a second project: `up` stops
- * none of the first project's containers, so their node lets both write. The name changes with
- * `name:`, with .env, with the name of the project's folder, or with a link to it.
+/* Implements renamed_project.h. A project that gets another name is a second project. `up` stops
+ * none of the first project's containers, so the containers of both would write to the same data.
+ * The name changes with `name:`, with .env, with the name of the project's folder, or with a link
+ * to that folder.
  *
- * Easy to get wrong: one folder may run twice on purpose, as "blue" and "green". The command then
- * names the project, and the managers only warn. */
+ * Easy to get wrong: a user may deploy one folder twice on purpose, as the projects "blue" and
+ * "green". The user then gives the project's name in the command, and the managers only warn. */
 #include <string.h>
 
 #include "applets/stack/compose/up/renamed_project.h"
@@ -88,8 +89,8 @@ static int refuse_new_name(const struct namesake *n, const char *path, int may_r
 		may_run_both ? both : "");
 }
 
-/* Returns true if this project's own former checkout is gone, too. Then the current folder is that
- * checkout after a move, and not the other project's. */
+/* Returns true if this project's former checkout is gone, like the other project's. The current
+ * folder is then this project's checkout after a move, and not the other project's. */
 static bool has_moved_itself(const struct namesake *n)
 {
 	const struct declared_service *d = n->service;

@@ -39,7 +39,8 @@ static const char *decoded_target(struct slice target)
 {
 	struct slice text = { NULL, 0 };
 
-	(void)http_url_decode(&view_arena, target, &text); /* else the comparison fails */
+	/* an error makes the caller's comparison fail */
+	(void)http_url_decode(&view_arena, target, &text);
 	return arena_str(&view_arena, text);
 }
 

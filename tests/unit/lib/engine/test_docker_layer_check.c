@@ -1,4 +1,5 @@
-/* Tests of images/layer_check.h and images/manifest_chain.h. The lab false_layers has nodes. */
+/* Tests of images/layer_check.h and images/manifest_chain.h. The lab that uses
+ * tests/lab/images/false_engine.py tests them with real nodes. */
 #include "codec/gzip.h"
 #include "codec/tar.h"
 #include "applets/lib/engine/images/image_export.h"

@@ -119,7 +119,8 @@ TEST(a_service_that_refuses_all_clients_is_a_warning_after_its_alert_after)
 	api_fake_put(&f, OBJECT_SERVICE,
 		     "{\"ID\":\"service1\",\"Spec\":{\"Name\":\"web\",\"Mode\":{\"Replicated\":"
 		     "{\"Replicas\":0}},\"Labels\":{\"swarmbox.alert-after\":\"3m\"}}}");
-	/* The node has tried for a minute. The second outage counts from its own start. */
+	/* Play two outages, each first reported after a minute. The alert-after time of the second
+	 * outage counts from its own start. */
 	for (int64_t began_s = 0; began_s <= 1000; began_s += 1000) {
 		node_problems_take(all, "node1",
 				   &(struct session_problems){ .items = { &deaf, 1 } });

@@ -457,7 +457,8 @@ TEST(a_peers_answer_does_not_divert_the_question_to_the_own_dns)
 	((struct plane_network *)map_get(&tried_plane.networks, SLICE("NET")))->bridge = 1;
 	answer_of = answer_as_busy_host;
 	for (int i = 0; i < 40; i++) {
-		probed.pace.is_invited = true; /* a crashing replica begins a pass as often */
+		/* start a pass of probes each round, as a crashing replica does */
+		probed.pace.is_invited = true;
 		CHECK(!strstr(play_rounds(1), "dns_unreached"));
 	}
 	CHECK_INT(own_questions, 40);

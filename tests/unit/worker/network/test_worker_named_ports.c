@@ -50,7 +50,8 @@ static void add_table_socket(const char *prefix, uint32_t address, unsigned port
 
 static struct task listening_task = { .meta.id = "T", .service_id = "S" };
 
-/* Returns whether the ports have changed. */
+/* Passes the collected socket table to the node, and empties it. Returns true if the task's ports
+ * have changed. */
 static bool read_socket_table(void)
 {
 	const bool has_changed =

@@ -182,7 +182,8 @@ TEST(the_next_run_loses_no_line_after_a_run_that_ended_within_one)
 	end_reading();
 }
 
-/* The leader's clock gives that time to a log with tail=0. */
+/* For a log with tail=0, the start position comes from the leader's clock, so it may be later than
+ * the times of the node's new lines. */
 TEST(the_first_reader_skips_no_line_of_a_node_whose_clock_is_behind)
 {
 	begin_reading((struct log_output){ .details = false });
