@@ -1,8 +1,10 @@
 /* rest.h - what the drivers of JSON APIs with a token share: requests, pages, offers. Pure.
  *
- * Such a driver has the settings "AccessToken" and "APIURL", and a struct cloud with a prefix.
+ * Each such driver has the settings "AccessToken" and "APIURL", and a struct cloud with the prefix
+ * of the API's URLs.
  *
- * The default image comes from the provider's list, for the type's processor.
+ * The default image is chosen from the provider's list of images, to fit the machine type's
+ * processor.
  *
  * docs/reference/machines.md has the rules that users see.
  */

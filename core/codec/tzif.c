@@ -59,7 +59,8 @@ static int64_t clamp_change_time(const struct tzif_block *block, uint64_t index)
 	return second < last_second ? second : last_second;
 }
 
-/* No rule changes the clocks twice within a week. */
+/* Returns true if the zone's rule gives this offset for the whole time from `from` to `to`. One
+ * sample for each week is enough, because no rule changes the clocks twice within a week. */
 static bool follows_zone_rule(struct slice rule, int64_t from, int64_t to, int64_t offset)
 {
 	for (int64_t second = from; second < to; second += WEEK_S) {

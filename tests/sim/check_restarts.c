@@ -1,5 +1,5 @@
-/* Implements check_restarts.h. It uses the specs, and not the managers' permission to restart,
- * which may itself be wrong. */
+/* Implements check_restarts.h. The checks derive from the specs whether a task may restart. They do
+ * not trust the managers' permission to restart, which may itself be wrong. */
 #include "check_restarts.h"
 #include <string.h>
 #include "applets/manager/state/group.h"

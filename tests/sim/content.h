@@ -20,7 +20,7 @@ struct write {
 /* The previous content that an import has set aside. */
 struct displaced {
 	const struct displaced *earlier;
-	uint64_t generation; /* of the import */
+	uint64_t generation; /* the version counter of the import */
 	const struct write *last;
 };
 
@@ -32,7 +32,7 @@ struct content {
 	uint64_t identity; /* identifies the volume's folder */
 	uint64_t created_us;
 	int is_shared;
-	uint64_t options; /* volume_digest */
+	uint64_t options; /* a hash of the volume's driver and options (volume_digest) */
 	char stack[64]; /* the label of the mount that has created it, or "" */
 	const struct displaced *displaced;
 	/* the generation of the last import that restored the former content (ARCHIVE_FORMER), plus

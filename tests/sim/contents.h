@@ -54,7 +54,8 @@ void contents_store(struct host *host, const char *folder, const struct content_
 /* Returns the write that represents an imported archive. runs: the number of containers that had
  * started on its data. */
 struct write *contents_import(struct host *host, uint64_t runs);
-/* As TRANSFER_STAGE: stores an archive's content in the folder of that id, and returns it. */
+/* Simulates TRANSFER_STAGE: stores an archive's content for the volume `name` in the staging folder
+ * of the upload `id`. Returns that content. */
 struct content *contents_stage(struct host *host, const char *name, const char *id);
 /* Removes the copies that the worker has not needed for a long time, as the daemon does. Call it
  * each second. */

@@ -1,6 +1,6 @@
-/* Implements shares.h. For each kind of namespace, a sidecar has the serial number of its main
- * container in `owners`. `owner_pids` has the process id that the main container had when the
- * sidecar started. */
+/* Implements shares.h. For each kind of namespace, a sidecar's container stores its main
+ * container's serial number in `owners`, and in `owner_pids` the process id that the main container
+ * had when the sidecar started. */
 #include "shares.h"
 #include <string.h>
 #include "applets/lib/model/share.h"

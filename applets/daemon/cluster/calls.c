@@ -6,7 +6,7 @@
 
 static void on_call_open(struct channel *c)
 {
-	(void)c; /* the other end speaks first */
+	(void)c; /* nothing is sent, because the other node speaks first */
 }
 
 static void dial_node(struct own_node *n, struct channel *c, struct slice address)
@@ -14,7 +14,7 @@ static void dial_node(struct own_node *n, struct channel *c, struct slice addres
 	struct ip host = IP_ANY_V4;
 	uint16_t port = 0;
 
-	(void)ip_parse_port(address, &host, &port); /* else the attempt fails */
+	(void)ip_parse_port(address, &host, &port); /* after an invalid address, the dial fails */
 	c->ready = on_call_open;
 	channel_init(c, n->loop, &n->channels, HELLO_MAX);
 	channel_dial(c, host, port);
@@ -31,7 +31,7 @@ static int tell_own_address(struct channel *c, struct slice hello)
 	channel_send(c, buf_slice(&call));
 	channel_flush(c);
 	buf_done(&call);
-	return ERR_EXISTS; /* ends the channel */
+	return ERR_EXISTS; /* any error closes the connection */
 }
 
 static void on_call_end(struct channel *c, int err, const struct errmsg *why)
@@ -61,7 +61,7 @@ static int compare_node_ids(struct channel *c, struct slice hello)
 
 	(void)hello;
 	node->is_clone = strcmp(channel_peer_name(c), node->node_id) == 0;
-	return ERR_EXISTS; /* ends the channel */
+	return ERR_EXISTS; /* any error closes the connection */
 }
 
 static void on_search_end(struct channel *c, int err, const struct errmsg *why)
@@ -102,12 +102,12 @@ static int count_manager(struct channel *c, struct slice body)
 	struct hello hello;
 
 	census->managers += hello_parse(body, &hello) == 0 && hello.id != 0;
-	return ERR_EXISTS; /* ends the channel */
+	return ERR_EXISTS; /* any error closes the connection */
 }
 
 static void on_census_end(struct channel *c, int err, const struct errmsg *why)
 {
-	(void)err; /* usually that host is lost */
+	(void)err; /* ignored: usually the manager's host is lost */
 	(void)why;
 	((struct census *)c->context)->open--;
 }

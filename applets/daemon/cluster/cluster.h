@@ -20,7 +20,8 @@
 struct joining;
 struct join_wish {
 	const char *token;
-	struct manager_config *node; /* borrowed; its contacts are tried, and more are added */
+	/* borrowed; the join tries the managers in its `contacts`, and adds further ones */
+	struct manager_config *node;
 	/* called from the loop, after at most 20 s plus one attempt */
 	void (*answered)(void *context);
 	void *context;

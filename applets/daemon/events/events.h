@@ -47,7 +47,8 @@ void event_queue_begin(struct event_queue *q);
 void event_queue_release(struct event_queue *q);
 /* Sets `ended`, and stops the loop. */
 void event_queue_end(struct event_queue *q);
-/* These tell the manager that a client has received all pieces so far, or has disconnected. */
+/* event_queue_sent tells the manager that a client has received all pieces of its answer so far.
+ * event_queue_gone tells it that the client has disconnected. */
 void event_queue_sent(struct event_queue *q, uint64_t id);
 void event_queue_gone(struct event_queue *q, uint64_t id);
 
@@ -59,13 +60,13 @@ struct daemon_process {
 	struct daemon_config *config;
 	struct api_server *server;
 	struct event_queue *queue;
-	int announced; /* the node has been ready */
+	int announced; /* the node has reported that it is ready */
 	int is_stopping;
 	int restart; /* with `ended`: restart from the disk's content */
 	int left; /* this node has left its swarm */
 	struct swarm_entry *alone; /* restart as the swarm's only manager; NULL: do not */
 	struct loop_timer restart_timer;
-	int status; /* for exit */
+	int status; /* the process's exit status */
 };
 
 /* Informs the process that started this daemon, once: "ready\n", "locked\n", or why the node cannot

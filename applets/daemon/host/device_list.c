@@ -125,7 +125,8 @@ struct strings device_list_read(struct arena *a, const char *root)
 	(void)visit_entries(&l, "/run/cdi", visit_cdi_file);
 	if (!visit_entries(&l, "/dev", visit_dev_entry))
 		l.is_incomplete = 1;
-	for (uint32_t i = 0; i < l.folders.count; i++) /* a folder may have vanished */
+	/* errors are ignored, because a folder may have vanished */
+	for (uint32_t i = 0; i < l.folders.count; i++)
 		(void)visit_entries(&l, *LIST_AT(&l.folders, const char *, i), visit_dev_entry);
 	if (l.is_incomplete)
 		append_path(a, &l.names, DEVICES_MORE);

@@ -136,7 +136,8 @@ static int take_docker_socket(const struct daemon_config *c, struct errmsg *msg)
 static void return_docker_socket(const struct daemon_config *c)
 {
 	if (docker_socket_is_ours(c) && rename(DOCKER_SOCKET_MOVED, DAEMON_DOCKER_SOCKET) < 0)
-		(void)unlink(DAEMON_DOCKER_SOCKET); /* the host had no such socket */
+		/* no engine's socket was moved away, so only remove our link */
+		(void)unlink(DAEMON_DOCKER_SOCKET);
 }
 
 /* Takes a lock, because the daemon, the standby process and a command may act at once. Returns a

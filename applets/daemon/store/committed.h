@@ -17,7 +17,7 @@
 struct committed_content {
 	uint64_t raft_id, index, term;
 	char boot_id[40];
-	uint8_t checksum[8]; /* of the above */
+	uint8_t checksum[8]; /* the checksum of the fields above */
 };
 
 /* Zeroed at first; all private. */

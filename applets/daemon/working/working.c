@@ -15,10 +15,12 @@
 #include "io/log.h"
 
 enum {
-	LEFT_FILES_MAX = 1 << 20, /* bytes of task ids */
+	/* the most bytes for the ids of the tasks whose files an earlier daemon has left */
+	LEFT_FILES_MAX = 1 << 20,
 };
 
-/* Returns when the engine or the booting host has made the socket; now, if that is yet to come. */
+/* Returns when the engine's socket was created, by the engine or during the host's boot. Returns
+ * the current time if the socket does not exist yet. */
 static int64_t birth_of_socket(const char *path)
 {
 	struct stat s;
@@ -47,13 +49,15 @@ static void keep_note(const char *folder, const char *name, struct slice text)
 		log_printf(LOG_WARNING, "the %s end with this process: %s", name, why.text);
 }
 
-/* The caller frees the text. */
+/* Reads the file `name` that an earlier daemon has left in the folder into `text`, which the caller
+ * frees. */
 static struct slice read_note(const char *folder, const char *name, struct buf *text)
 {
 	char path[NOTE_PATH_MAX];
 
 	buf_init(text, JSON_TEXT_MAX);
-	(void)file_read(path_of_note(folder, name, path), JSON_TEXT_MAX, text, NULL); /* or empty */
+	/* the text stays empty after an error */
+	(void)file_read(path_of_note(folder, name, path), JSON_TEXT_MAX, text, NULL);
 	return buf_slice(text);
 }
 

@@ -29,7 +29,9 @@ struct working {
 	uint32_t emulated;
 };
 
-/* Creates the worker. config: what other parts tell it; this adds the node's names and files. */
+/* Creates the worker. The caller fills `config` with the settings from other parts of the daemon.
+ * This function adds the node's id and host name, its paths, and what the previous daemon has
+ * stored. */
 void working_create(struct working *w, struct worker_config *config);
 /* Writes the fencing state and the times at which copies were confirmed as current, both from
  * EFFECT_TRANSFERS, to files for the next daemon. */
@@ -58,7 +60,8 @@ struct jobs {
 	struct own_node *node;
 	struct working *working;
 	struct map running; /* id -> struct job_process */
-	struct channel *asking; /* during EVENT_TRANSFER_ASKED */
+	/* the other node's connection, while the worker handles EVENT_TRANSFER_ASKED */
+	struct channel *asking;
 	const char *copies_dir;
 	struct loop_timer sweep_timer, archive_timer;
 };
@@ -74,9 +77,11 @@ struct jobs_client {
 void jobs_transfer(struct jobs *j, const struct effect_transfer *x);
 /* Passes another node's request for a transfer to the worker. */
 void jobs_asked(struct jobs *j, struct channel *c, struct slice request);
-/* Starts the job for a request to IMAGE_OFFER_PATH. There is no answer after jobs_done. */
+/* Starts the job for a request to IMAGE_OFFER_PATH. The client gets no answer once jobs_done has
+ * been called. */
 void jobs_offer(struct jobs *j, struct slice body, struct jobs_client client);
-/* Starts the job for a request to IMAGE_FLUSH_PATH. There is no answer after jobs_done. */
+/* Starts the job for a request to IMAGE_FLUSH_PATH. The client gets no answer once jobs_done has
+ * been called. */
 void jobs_flush(struct jobs *j, struct slice body, struct jobs_client client);
 /* Initialises the struct, and thaws the containers that a killed daemon has left frozen. */
 void jobs_init(struct jobs *j);

@@ -38,7 +38,8 @@ void lb_log_access(struct lb_app *app, const struct lb_route *route, struct lb_m
 	a->route = m ? m->route->set.name : "";
 	if (!app->options.netmap && route->set.access_log.value)
 		print_access(app, (enum lb_log)route->set.access_log.value, a);
-	/* In a swarm, a request without a route belongs to no service. */
+	/* In a swarm, logs are kept for each service, so a request that matches no route is not
+	 * logged. */
 	if (!app->options.netmap || !m)
 		return;
 	if (kept_requests_add(m, a, loop_now_ms(&app->loop), &app->log))

@@ -77,7 +77,7 @@ void lb_confine_checker(struct lb_app *app)
 	if (!c || !c->has_thread)
 		return;
 	c->must_confine = 1;
-	(void)background_begin(&c->thread); /* the thread runs already */
+	(void)background_begin(&c->thread); /* wakes the thread, which is already running */
 	background_wait(&c->thread);
 	c->must_confine = 0;
 }
@@ -137,7 +137,7 @@ static void load_user_file(struct lb_app *app, const char *name)
 				    file_read(name, LB_TEXT_MAX, &text, why);
 	if (err == 0)
 		(void)passwords_add_file(&app->passwords, name, buf_slice(&text),
-					 why); /* sets `why` */
+					 why); /* an error is recorded in `why` */
 	buf_wipe(&text);
 	map_set(&app->user_files, slice_of(name), why);
 }

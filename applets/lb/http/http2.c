@@ -63,7 +63,7 @@ enum { FRAME_HEAD_BYTES = 9, CLIENT_MAGIC_BYTES = 24 };
 /* nghttp2 has no callback for the frames that it ignores, such as those of an unknown type or for a
  * closed stream. This follows the frames' lengths, so that the budget pays for those, too. */
 struct frame_count {
-	uint32_t skipped; /* bytes until the next frame's head */
+	uint32_t skipped; /* bytes that remain until the next frame header */
 	/* bytes received of the current frame header, and its length field */
 	uint32_t head_bytes, length;
 	/* frame headers received that no callback has reported, and that are not charged to the
@@ -77,9 +77,10 @@ struct http2 {
 	struct http2_stream *first, *last;
 	/* for a server: the first of the streams that wait for http2_accept */
 	struct http2_stream *first_new;
-	uint32_t open, owned, wide; /* numbers of streams */
+	/* numbers of streams that are open, that have an owner, and that have a wide window */
+	uint32_t open, owned, wide;
 	struct http_message reading; /* the block of fields that is arriving */
-	struct buf cookies; /* the Cookie fields of that block, joined (RFC 9113 8.2.3) */
+	struct buf cookies; /* the Cookie fields of `reading`, joined (RFC 9113 8.2.3) */
 	size_t reading_bytes;
 	uint32_t reading_fields;
 	struct buf *out; /* the output buffer, during http2_produce */
@@ -353,7 +354,8 @@ static int on_h2_field(nghttp2_session *session, const nghttp2_frame *frame, ngh
 	return NGHTTP2_ERR_CALLBACK_FAILURE;
 }
 
-/* nghttp2 treats a status from 000 to 099 as a final one. */
+/* Returns true if a response's status is below 100. nghttp2 does not refuse such a status, but
+ * treats it as a final one. */
 static bool has_wrong_status(const struct http2 *h, const struct http2_stream *s)
 {
 	return !h->config.is_server && !s->is_in_begun && h->reading.status < 100;
@@ -416,7 +418,8 @@ static int on_h2_frame(nghttp2_session *session, const nghttp2_frame *frame, voi
 		s->id = id;
 		s->is_too_large = (uint8_t)is_reading_too_much(h);
 		h->first_new = h->first_new ? h->first_new : s;
-		(void)nghttp2_session_set_stream_user_data(session, id, s); /* it is open */
+		/* cannot fail, because the stream is open */
+		(void)nghttp2_session_set_stream_user_data(session, id, s);
 	} else if (s && has_fields && (is_reading_too_much(h) || has_wrong_status(h, s))) {
 		reset_h2_stream(h, id, NGHTTP2_PROTOCOL_ERROR);
 		s = NULL;
@@ -652,7 +655,8 @@ static nghttp2_ssize on_h2_send(nghttp2_session *session, const uint8_t *data, s
 	return (nghttp2_ssize)len;
 }
 
-/* From here on, the peer may get a part of the frame, and act on it. */
+/* Marks the stream as sent before its HEADERS frame goes out, because from then on the peer may
+ * receive a part of the frame, and act on it. */
 static int before_h2_frame_sent(nghttp2_session *session, const nghttp2_frame *frame, void *context)
 {
 	struct http2_stream *s = nghttp2_session_get_stream_user_data(session, frame->hd.stream_id);
@@ -773,7 +777,8 @@ static void send_h2_piece(struct http_stream *stream, const struct http_piece *p
 	else if (err < 0 || s->out.failed)
 		reset_h2_stream(h, s->id, NGHTTP2_INTERNAL_ERROR);
 	else if (s->is_deferred)
-		(void)nghttp2_session_resume_data(h->session, s->id); /* it is deferred */
+		/* cannot fail, because the stream's data is deferred */
+		(void)nghttp2_session_resume_data(h->session, s->id);
 	s->is_deferred = 0;
 	h->config.wake(h->config.context);
 }
@@ -964,7 +969,8 @@ struct http_stream *http2_accept(struct http2 *h, struct http_piece *first, int 
 	h->first_new = s->next;
 	h->owned++;
 	s->is_owned = 1;
-	(void)read_h2_stream(&s->stream, first); /* it has a head */
+	/* cannot fail, because the request's head has arrived */
+	(void)read_h2_stream(&s->stream, first);
 	if (first->is_last && !first->data.len && !first->trailers) {
 		s->head.has_body = 0;
 		/* With HTTP/1, servers want a length for POST, PUT and PATCH. */

@@ -69,7 +69,8 @@ bool http2_produce(struct http2 *h, struct buf *out, size_t enough);
 bool http2_is_over(const struct http2 *h);
 /* Returns true if it has no stream, also no finished one with bytes left to send. */
 bool http2_is_idle(const struct http2 *h);
-/* Returns the number of streams with an owner, and the owner of one of them or NULL. */
+/* http2_owned returns the number of streams that have an owner. http2_find_owner returns one of
+ * these owners, or NULL. */
 uint32_t http2_owned(const struct http2 *h);
 void *http2_find_owner(const struct http2 *h);
 /* The first function returns the heap bytes of one stream. The second returns those of all streams,

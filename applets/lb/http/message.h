@@ -23,8 +23,11 @@
 #include "base/buf.h"
 
 enum {
-	MESSAGE_HEAD_MAX = 64 << 10, /* as received: Kerberos tickets and SSO cookies reach 48 KB */
-	MESSAGE_FIELDS_MAX = 256, /* as received: pages with a Link for each resource have 100 */
+	/* the limit for a received head; Kerberos tickets and SSO cookies reach 48 KB */
+	MESSAGE_HEAD_MAX = 64 << 10,
+	/* the limit for a received head; a page with a Link header for each resource has about
+	 * 100 */
+	MESSAGE_FIELDS_MAX = 256,
 	/* the limit including all changes; beyond it, bytes.failed is set */
 	MESSAGE_BYTES_MAX = 4 * MESSAGE_HEAD_MAX,
 };

@@ -6,7 +6,8 @@
 #include "http/url.h"
 
 enum { DECODINGS_MAX = 4 }; /* each proxy or framework on the way may decode once */
-enum { VALUES_MAX = 16 }; /* of one header or parameter: each may cost PATTERN_STEPS_MAX */
+/* the most values of one header or parameter that are checked; each may cost PATTERN_STEPS_MAX */
+enum { VALUES_MAX = 16 };
 /* indexes of lb_question.readings */
 enum { USUAL, EARLY_PARAMETERS, LATE_PARAMETERS, AS_URL, READINGS };
 enum { LITERAL = 1, ANY_CASE = 2, EXACT = 4, ENCODED = 8 }; /* how to compare paths */
@@ -67,7 +68,8 @@ static int compare_route_path(struct slice own, struct slice path, unsigned how)
 	const bool may_be_shorter = (how & ANY_CASE) || !(is_raw || (how & EXACT));
 	struct slice rest = path;
 
-	/* The star stays, so that "/.*" does not end with a segment ".". */
+	/* The final '*' stays in `own`, so that the path "/.*" is not read as ending in the segment
+	 * ".". */
 	own.len = prefix.len + is_raw;
 	while (own.len > (size_t)is_raw) {
 		if (!rest.len && !may_be_shorter)
@@ -98,7 +100,8 @@ static int match_path_list(const struct strings *paths, struct slice path, unsig
 
 int match_prefixes(const struct strings *prefixes, struct slice path)
 {
-	int n = match_path_list(prefixes, path, ENCODED); /* leaves a "%2F" after the prefix */
+	/* try the encoded form first, so that a "%2F" after the prefix is not stripped with it */
+	int n = match_path_list(prefixes, path, ENCODED);
 
 	return n < 0 ? match_path_list(prefixes, path, 0) : n;
 }
@@ -177,7 +180,8 @@ static size_t count_path_run(struct slice path, int of_slashes)
 	return n;
 }
 
-/* A parser of URLs, such as that of Node.js, takes "//x/admin" for a host and its path. */
+/* Strips a leading "//HOST" from the path, because a URL parser such as that of Node.js reads
+ * "//x/admin" as the host x and the path /admin. */
 static struct slice skip_path_host(struct slice path)
 {
 	size_t slashes = count_path_run(path, 1);

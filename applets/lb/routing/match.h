@@ -54,6 +54,6 @@ void match_done(struct lb_question *q);
 /* Returns the length of the longest prefix that matches the path in its usual reading, or -1. A
  * prefix matches whole segments, unless its last character is '*'. */
 int match_prefixes(const struct strings *prefixes, struct slice path);
-/* Returns true if the route listens there. */
+/* Returns true if the route listens at the port `at`. */
 bool match_port(const struct lb_route *route, struct lb_listen at);
 #endif

@@ -4,7 +4,8 @@
 #include "base/arena.h"
 #include "base/err.h"
 
-enum { PROFILE_BYTES_MAX = 256 << 10 }; /* of the file; Docker's own profile has 14 KB */
+/* the size limit of a profile's file; Docker's own profile has 14 KB */
+enum { PROFILE_BYTES_MAX = 256 << 10 };
 
 /* Sets *option to "seccomp=JSON", without blanks, in a. path: for the message. 0, or ERR_INVALID
  * with msg if the content is not a JSON object. */

@@ -10,7 +10,7 @@
 struct path_end {
 	const char *found; /* the part that exists, without links; "" for the root */
 	struct same_path_file file; /* the file at `found` */
-	const char *missing; /* the names after it; "" if the whole path exists */
+	const char *missing; /* the rest of the path after `found`; "" if the whole path exists */
 };
 
 /* Resolves the path below `root`, which is SAME_PATH_HOST for the host's files, or "" for the

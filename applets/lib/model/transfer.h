@@ -22,12 +22,12 @@ struct restic_order;
 /* The prefix of the folder in DATA/copies that receives an uploaded archive. The id of the upload's
  * struct session_exec follows. */
 #define ARCHIVE_FOLDER "archive."
-#define ARCHIVE_OWNER  "owner" /* the file in such a folder with transfer_stage.owner */
+#define ARCHIVE_OWNER  "owner" /* the file in an ARCHIVE_FOLDER that has transfer_stage.owner */
 /* The prefix of a folder name that does not exist on disk; a volume's version counter (generation)
  * follows. Importing that name undoes the first import after that version: it restores the content
  * which that import has replaced, and deletes the present content. */
 #define ARCHIVE_FORMER	   ARCHIVE_FOLDER "before-"
-#define BACKUP_STAGED_DUMP "dump" /* the file in such a folder that has a database's dump */
+#define BACKUP_STAGED_DUMP "dump" /* the file in an ARCHIVE_FOLDER that has a database's dump */
 /* The prefix of a name in DATA/copies which shows that a move to this node has begun. The name of
  * the copy's folder follows. */
 #define MOVE_FOLDER "move."
@@ -35,8 +35,9 @@ struct restic_order;
 /* What a transfer does. A node refuses each action if its data or copy has a newer version than
  * transfer.generation. */
 enum transfer_action {
-	/* These three have struct transfer_image or struct transfer_copy. */
-	/* keep the copy in the folder `slot`; or: the image's sources are all listed */
+	/* The first three actions use struct transfer_image or struct transfer_copy. */
+	/* TRANSFER_NONE runs no job. For volumes, it keeps the copy in the folder `slot`. For an
+	 * image, it says that all nodes which could send the image are listed. */
 	TRANSFER_NONE,
 	TRANSFER_SEND,
 	TRANSFER_FETCH,

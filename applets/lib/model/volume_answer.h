@@ -56,7 +56,8 @@ struct holder_answer {
 	const char *err;
 	int64_t replaceable_at, left_at;
 	struct strings tracked;
-	int *has_changed_files; /* only with `tracked` */
+	/* whether a file in `tracked` was edited; NULL if `tracked` is empty */
+	int *has_changed_files;
 	struct strings displaced;
 	uint64_t *former_bytes; /* the size of `displaced`, or NULL if none was measured */
 };
@@ -66,8 +67,8 @@ struct old_data_answer {
 	const char *node_id, *host;
 	const char *path; /* a folder with replaced content; absent for the volume itself */
 	uint64_t *bytes; /* NULL: not measured */
-	const char *spared; /* why a prune does not delete it; absent if a prune does */
-	const char *advice; /* how the operator deletes it all the same */
+	const char *spared; /* why a prune keeps this data; absent if a prune would delete it */
+	const char *advice; /* how the operator can delete the data although a prune keeps it */
 };
 
 struct volume_answer {

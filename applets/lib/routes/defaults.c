@@ -46,7 +46,8 @@ static void take_default_networks(struct lb_route *route, const struct strings *
 				  struct lb_networks *to)
 {
 	for (uint32_t i = 0, count = to->count ? 0 : texts->count; i < count; i++)
-		(void)route_take_network(route, slice_of(texts->items[i]), to); /* it is valid */
+		/* cannot fail: the text was checked before */
+		(void)route_take_network(route, slice_of(texts->items[i]), to);
 }
 
 void defaults_apply(struct lb_route *route, const struct lb_route *defaults)

@@ -189,7 +189,7 @@ static void lend_group(const struct label_join *j, const char *prefix, int of_gu
 		const char *key = setting_in_group(l, prefix);
 
 		if (!key || is_guard_label(l) != of_guards ||
-		    http_list_has(SLICE("acme-dns,acme-domain"), key) || /* as "certificate" */
+		    http_list_has(SLICE("acme-dns,acme-domain"), key) || /* see traefik/router.c */
 		    (!is_router_text(*text) && labels_get(&j->read, l->key)))
 			continue;
 		struct slice own = find_text_setting(*text, key);
@@ -207,7 +207,7 @@ static void lend_group(const struct label_join *j, const char *prefix, int of_gu
 								  failure));
 		} else if (strcmp(key, "certificate") != 0) { /* traefik/router.c decides on TLS */
 			(void)route_add(&lent, slice_of(key), slice_of(l->value),
-					&why); /* an error is in `why` */
+					&why); /* an error is recorded in `why` */
 			last = l;
 		}
 	}
@@ -350,7 +350,7 @@ static bool has_open_router_to(const struct label_join *j, const char *port)
 /* How the swarmbox labels with one prefix (a group) are used. */
 enum group_use {
 	GROUP_IS_UNUSED,
-	GROUP_IS_LENT, /* only routers have its settings */
+	GROUP_IS_LENT, /* its settings apply only to Traefik's routers */
 	GROUP_HAS_ROUTE,
 	GROUP_IS_MISNAMED, /* it has a route for all hosts, but seems meant for another route */
 };
@@ -370,7 +370,8 @@ static enum group_use classify_group(const struct label_join *j, const char *pre
 	/* The route is intended if its labels select requests, for example by host or path. */
 	if (count_choosing_labels(j, prefix))
 		return GROUP_HAS_ROUTE;
-	/* A port of its own shows that it is meant as a route, unless a router opens that port. */
+	/* A `port` label also shows that the route is intended, unless an unprotected Traefik
+	 * router already leads to that port. */
 	return !port || has_open_router_to(j, port) ? GROUP_IS_MISNAMED : GROUP_HAS_ROUTE;
 }
 
@@ -532,9 +533,9 @@ static bool is_passthrough_for_host(const char *text)
 	return is_so;
 }
 
-/* Gives a route the access rules of the routers that contain it. Where the route lacks them, lb
- * gives it no request. Returns false if lb cannot enforce that, because the route passes TLS
- * through. */
+/* Adds to a route the access rules of the Traefik routers whose hosts and paths include it. If a
+ * router only overlaps the route, lb keeps their common requests away from the route. Returns false
+ * if lb cannot enforce that, because the route passes TLS through. */
 static bool guard_own_route(const struct label_join *j, const char **text)
 {
 	for (uint32_t i = 0; i < j->out->texts.count; i++) {

@@ -5,8 +5,9 @@
 #include "io/api_client.h"
 
 enum {
-	SILENT_MS = 3600000, /* the engine may read a whole image first */
-	PROMPT_MS = 120000, /* for a list or a check, which others wait for */
+	/* the usual timeout: the engine may read a whole image before it answers */
+	SILENT_MS = 3600000,
+	PROMPT_MS = 120000, /* the timeout for a list or a check, which others wait for */
 };
 
 struct spool {

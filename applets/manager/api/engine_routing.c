@@ -150,7 +150,7 @@ static const char *name_container_action(struct arena *a, struct slice method, s
 	return NULL;
 }
 
-/* path: what follows "/containers/". */
+/* Routes a request about a container. `path` is what follows "/containers/". */
 static struct engine_route route_container(struct arena *a, struct engine_routing_origin o,
 					   struct slice method, struct slice path)
 {
@@ -341,7 +341,7 @@ static const char *refuse_dockers_compose(struct arena *a, const struct state *s
 	return NULL;
 }
 
-/* path: what follows "/nodes/". */
+/* Routes a request to the engine of the node that it names. `path` is what follows "/nodes/". */
 static struct engine_route route_node(struct arena *a, struct slice path)
 {
 	const char *node_id = arena_str(a, slice_cut(&path, '/'));
@@ -426,7 +426,8 @@ static bool inspects_nodes_image(struct arena *a, const struct state *state, str
 
 	if (http_path_match(path, "/nodes/{}/images/{}/json", parts) && is_full_id(parts[1]))
 		return true;
-	if (http_path_match(path, "/nodes/{}/images/{}/get", parts)) /* needs the id's prefix */
+	/* an export needs the id with "sha256:" */
+	if (http_path_match(path, "/nodes/{}/images/{}/get", parts))
 		return slice_has_prefix(parts[1], "sha256:") &&
 		       is_full_id(slice_after(parts[1], "sha256:"));
 	if (!http_path_match(path, "/nodes/{}/images/{}/...", parts))
@@ -458,7 +459,7 @@ enum request_subject {
 static const struct subject_row {
 	const char *method, *pattern;
 	enum request_subject subject;
-	bool needs_state; /* a worker leaves the request to its engine */
+	bool needs_state; /* only a manager routes this request; a worker passes it to its engine */
 } subject_rows[] = {
 	{ nullptr, "/containers/{}/...", ABOUT_CONTAINER, false },
 	{ "DELETE", "/containers/{}", ABOUT_CONTAINER, false },

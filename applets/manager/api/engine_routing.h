@@ -46,8 +46,9 @@ struct engine_routing_origin {
 	const char *node_id; /* the node that the client has asked */
 	int has_leader; /* without a leader, the state may be too old to say where a volume is */
 	struct slice body; /* the request's body, once it has been read */
-	struct slice locals; /* that node's list of containers; may be empty */
-	struct list names; /* struct netview_name: the names of that node's containers */
+	struct slice locals; /* the list of the containers on the node `node_id`; may be empty */
+	/* struct netview_name: the names of the containers on the node `node_id` */
+	struct list names;
 };
 
 struct engine_route engine_routing_find(struct arena *a, struct engine_routing_origin o,

@@ -61,7 +61,8 @@ static void begin_reading_lines(struct verifier *x, const struct task *t)
 	x->v->stage = RESTORE_TEST_READS_OUTPUT;
 }
 
-/* Returns the present test's key in the test result's `passed`. */
+/* Returns the name under which the current test is recorded in the test result's list `passed`: the
+ * service's name, followed by " dump" for the test of its dump. */
 static const char *key_of_pass(const struct verifier *x)
 {
 	return arena_printf(x->k->arena, "%s%s", x->v->services.items[0],

@@ -17,7 +17,8 @@
 
 struct verifier {
 	struct backup_pass *k;
-	struct offsite_plan *plan; /* a copy, like the next two */
+	/* a copy of the stored plan; `v` and `requests` are copies, too */
+	struct offsite_plan *plan;
 	/* The verification's progress. While its test result is unfinished, a nonzero succeeded_at
 	 * there means that a service has passed. */
 	struct offsite_verification *v;

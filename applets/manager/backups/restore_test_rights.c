@@ -9,9 +9,10 @@
 
 #define DEFAULT_CAPABILITIES \
 	"AUDIT_WRITE CHOWN DAC_OVERRIDE FOWNER FSETID KILL MKNOD NET_BIND_SERVICE NET_RAW " \
-	"SETFCAP SETGID SETPCAP SETUID SYS_CHROOT" /* Docker's */
+	"SETFCAP SETGID SETPCAP SETUID SYS_CHROOT" /* as in Docker */
 
-/* Engines accept a name in any case, and with or without its prefix. */
+/* Returns true if containers get this capability by default. Like the engines, it accepts the name
+ * in any letter case, and with or without "CAP_". */
 static bool is_default_capability(struct arena *a, const char *name)
 {
 	for (struct slice rest = SLICE(DEFAULT_CAPABILITIES); rest.len;) {

@@ -259,7 +259,7 @@ static bool submit_if_free(struct backup_pass *backups, struct set_event event)
 /* How a volume gets its former content again. */
 enum revert_way {
 	REVERT_IMPOSSIBLE, /* no node has that content */
-	REVERT_BY_HOME, /* the node that has it becomes the home again */
+	REVERT_BY_HOME, /* the node with the former content becomes the volume's home again */
 	REVERT_IS_DONE,
 	REVERT_WAITS,
 	REVERT_BY_IMPORT, /* import the folder that the restore's import has set aside */
@@ -325,7 +325,7 @@ static void begin_revert(struct backup_pass *backups, struct repository *r,
 	switch (classify_revert(backups, r, request, v, former)) {
 	case REVERT_IMPOSSIBLE:
 		request->stage = OFFSITE_REVERTED;
-		request->had_data = 0; /* so the services stay stopped */
+		request->had_data = 0; /* this keeps the volume's services stopped */
 		request->lost_home = nullptr;
 		break;
 	case REVERT_BY_HOME:

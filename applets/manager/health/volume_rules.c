@@ -474,7 +474,8 @@ enum data_trouble {
 	DATA_FINE, /* also if a waiting task already reports the reason */
 	DATA_UNDECIDED,
 	DATA_VANISHED_UNDER_TASK, /* a task still runs on a folder that is gone */
-	DATA_ONLY_IN_COPY, /* the folder is gone, and its project uses another */
+	/* the folder is gone but has a copy, and its project now uses another folder */
+	DATA_ONLY_IN_COPY,
 	DATA_MISSING,
 	DATA_LACKS_FILES, /* a host path that tasks need (a tie) lacks its files */
 };

@@ -45,7 +45,8 @@ const struct revision *revision_log_find_newest(struct call *c);
 /* Returns the revision to which a rollback without a number goes, or NULL. */
 const struct revision *revision_log_find_target(const struct state *s,
 						const struct revision *newest);
-/* Returns a sentence for each revision that this rollback skips, with the reason; in a. */
+/* Returns a sentence for each revision that a rollback without a number skips, with the reason; in
+ * a. */
 struct strings revision_log_list_skips(struct arena *a, const struct state *s,
 				       const struct revision *newest);
 /* GET /swarm/stacks/NAME/history: the revisions, oldest first, each with "Images". */

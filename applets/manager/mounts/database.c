@@ -1,7 +1,8 @@
 /* Implements database.h.
  *
- * Easy to get wrong: `compose up` mounts a volume at each VOLUME, also if the database keeps its
- * data elsewhere. Only a mount of the user's shows that the image's path is in use. */
+ * Easy to get wrong: `compose up` mounts a volume at each VOLUME of the image, even if the database
+ * keeps its data elsewhere. So only a mount that the user has declared shows that the database uses
+ * that path. */
 #include "applets/manager/mounts/database.h"
 #include <string.h>
 #include "applets/manager/state/mounted.h"

@@ -49,8 +49,8 @@ static struct strings list_recorded(struct arena *a, const struct state *s, cons
 	return all;
 }
 
-/* Returns true if a task on that node uses v and is not stopped. Without one, the node updates the
- * files only at the next start. */
+/* Returns true if a task on the node uses v and is not stopped. If there is no such task, the node
+ * updates v's files only when the next task starts. */
 static bool has_unstopped_task(const struct state *s, const struct volume *v, const char *node_id)
 {
 	struct state_tasks it;

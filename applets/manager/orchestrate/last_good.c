@@ -89,8 +89,8 @@ static bool has_run_stably(const struct task *t, int64_t now_ns)
 	       (uint64_t)(end_ns - t->running_at) / runs >= BAKE_TIME_NS;
 }
 
-/* Returns true if the last update completed at least BAKE_TIME_NS ago. An absent node may resume
- * the update, so the time counts from its end. */
+/* Returns true if the service has had no update, or its last update completed at least BAKE_TIME_NS
+ * ago. The time counts from the update's end, because a node that returns may resume the update. */
 static bool is_rollout_settled(const struct service *s, int64_t now_ns)
 {
 	const struct update_status *update = s->update_status;
@@ -104,7 +104,7 @@ static bool is_rollout_settled(const struct service *s, int64_t now_ns)
 static const char *find_slot_failure(const struct pass *pass, const struct condition *c,
 				     const char *otherwise)
 {
-	/* A port that stays closed is a failure, although the task runs. */
+	/* A task whose port stays closed for too long has failed, although it runs. */
 	if (condition_of_port(c->task) == REFUSAL_OVERDUE)
 		return condition_reason(pass->arena, c);
 	if (!condition_has_failed(c))
@@ -342,8 +342,8 @@ static struct good_version find_earlier_good(const struct pass *pass, const stru
 	return good;
 }
 
-/* Stores the working version in s, without a copy of its spec if that is the service's current or
- * previous spec. */
+/* Stores `good` in s as its last working version. The spec is copied only if it is neither the
+ * service's current nor its previous spec. */
 static void store_good_version(struct arena *a, struct service *s, struct good_version good)
 {
 	s->is_good = good.version && makes_same_tasks(good.spec, &s->spec);

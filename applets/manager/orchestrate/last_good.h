@@ -45,7 +45,7 @@ struct bake_status {
 struct conditions last_good_slots(struct pass *pass, const struct service *s, int64_t since_ns);
 /* Returns why a slot for which condition_has_failed is true has failed. */
 const char *last_good_blame(struct arena *a, const struct condition *c);
-/* Judges the current spec by its failures since that time. */
+/* Judges the current spec by the failures of its tasks since since_ns. */
 struct bake_status last_good_bake_status(struct pass *pass, const struct service *s,
 					 int64_t since_ns);
 /* Stores that the service's spec is stable, once a task that has run for BAKE_TIME_NS has ended.

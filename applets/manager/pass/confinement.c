@@ -45,7 +45,7 @@ bool confinement_limits(const struct service *service, const struct network *n)
 
 	if (!service->is_confined || !is_of_networks_project(service, n))
 		return false;
-	/* a one-off may remain from an earlier Compose file */
+	/* Ignore the service of a `compose run`, which may remain from an earlier compose file. */
 	if (project_labels_is_one_off(labels))
 		return false;
 	return has_network_target(&service->spec.task_template, n) &&

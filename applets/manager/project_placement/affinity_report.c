@@ -372,7 +372,7 @@ const char *affinity_report_split(struct pass *pass, const struct service *s, in
 		s->spec.name, node_query_name(pass->state, t->node_id), host, r->project, host);
 }
 
-/* Checks each task, because replicas may be apart from each other, too. */
+/* Checks each of the service's tasks, because its replicas may run on different hosts. */
 const char *affinity_report_apart(struct pass *pass, const struct service *s)
 {
 	struct project_service *r = project_service_find(pass, s);

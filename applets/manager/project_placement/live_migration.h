@@ -44,7 +44,7 @@ struct live_migration {
 	const char *from; /* the id of the drained node, or NULL if an operator moves the project */
 	/* replacement tasks from before this time were not prepared for this migration */
 	int64_t since_ns;
-	int is_prepared; /* no running task lacks its replacement */
+	int is_prepared; /* every running task has a replacement task on the target node */
 	int has_data;
 	int is_return; /* only sidecar groups move, from an available node back to the home */
 	/* if BLOCKED: the service or volume that cannot follow, and what to do about it */

@@ -134,7 +134,8 @@ void audit_event_end(struct call *c, enum api_outcome outcome, uint32_t first_ef
 		audit_change(c);
 	} else if (outcome == API_LEAVE || outcome == API_UNLOCK || outcome == API_INIT ||
 		   outcome == API_JOIN || status == API_START_ALONE || status == API_REPAIR) {
-		(void)audit_admit(c, "accepted"); /* no leader takes part, so it is only logged */
+		/* no leader handles this request, so it only goes to this node's log */
+		(void)audit_admit(c, "accepted");
 	} else if (c->deed.is_read ? status == 403 : status >= 400 && status != REPLY_BY_ENGINE) {
 		c->deed.detail = NULL;
 		audit_mention(c, arena_printf(c->turn->arena, "refused with status %d", status));

@@ -330,7 +330,8 @@ static void doom_names(struct call *c, struct list *all)
 		const struct project_image *x = LIST_AT(&r->given_images, struct project_image, i);
 		const char *kept = own_tags_kept_name(c->turn->arena, c->ref, x->name);
 
-		/* The image has this spare name only if another project has taken its real name. */
+		/* Also remove the image's spare name, which it has only if another project has
+		 * taken its real name. */
 		if (!x->holds_name)
 			doom_image(c, all, (struct doomed_image){ .id = x->id, x->node_id, kept });
 	}

@@ -153,7 +153,8 @@ static bool has_plain_volume(const struct container_spec *c, const char *name)
 	return false;
 }
 
-/* A replica's number is a part of its volume's name, so only the numbers in that name are tried. */
+/* A per-replica volume has the replica's number in its name. So only the numbers that occur in
+ * `name` are tried, instead of all replicas. */
 bool mounted_by_service(struct arena *a, const struct service *s, const char *name, uint64_t *slot)
 {
 	if (has_plain_volume(s->spec.task_template.container_spec, name)) {
@@ -207,7 +208,7 @@ bool mounted_is_pinned(const struct state *s, const struct service_spec *spec,
 		return false;
 	if (m->is_of_slot || m->is_of_group)
 		return true;
-	/* The test for folders reads all mounts, so it comes last. */
+	/* persistent_has_folders comes last, because it is slow: it reads all mounts. */
 	return ((mounted_runs_one_task(spec) || persistent_stays_together(spec, m->name)) &&
 		(!mounted_may_leave(s) || settings_of_service(spec).copy_every_ns)) ||
 	       persistent_has_folders(spec->task_template.container_spec);

@@ -9,7 +9,7 @@
 
 /* Zeroed at first. Read only the keys. */
 struct image_needs {
-	struct map pushed; /* of the kind OWN_TAG_PUSHED */
+	struct map pushed; /* the counts for the keys of the kind OWN_TAG_PUSHED */
 	struct map others;
 	/* private: how far the counting has come; all objects before this kind and id are
 	 * counted */

@@ -21,7 +21,7 @@ struct set_event inventory_event(struct volume_control *c, struct pass *pass,
 bool inventory_run(struct volume_control *c, struct pass *pass);
 /* Returns true if the node has sent a whole list that inventory_run has yet to write. */
 bool inventory_is_unread(const struct volume_control *c, const char *node_id);
-/* Returns a node that may hold data which the state does not know, or NULL. If the wait for it ends
- * at some time, asks for a pass then. */
+/* Returns a node whose list of volumes the leader still waits for, because the node may hold data
+ * that the state lacks; or NULL. If that wait has a time limit, schedules a pass for its end. */
 const struct node *inventory_awaited(struct volume_control *c, struct pass *pass);
 #endif

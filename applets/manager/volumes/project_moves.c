@@ -38,8 +38,8 @@ static void store_moves(struct pass *pass, const struct project_data *data,
 		store_move(pass, data->names.items[i], move);
 }
 
-/* Submits the event to one of the project's volumes. Volumes that move together all get the event
- * with the first of them, and then ignore their own. */
+/* Submits the event to one of the project's volumes. If several volumes move together, the event
+ * for the first applies to all of them, and the events for the others are ignored. */
 static void submit_to_part(struct pass *pass, const struct volume *v, struct set_event event)
 {
 	event.volume = v->name;
@@ -222,7 +222,8 @@ static void wake_moved_projects(struct volume_control *c, struct pass *pass)
 	}
 }
 
-/* Returns true if a drain may take the volume to the node with its copy. */
+/* Returns true if a drain may move the volume: it has a copy and its home node is drained, or it is
+ * already arriving from a drained node. */
 static bool is_on_drained_node(const struct state *s, const struct volume *v)
 {
 	if (v->arrival)

@@ -23,7 +23,7 @@ void project_moves_undo(struct pass *pass, const struct project_data *data, cons
 
 /* Zeroed at first. */
 struct project_moves {
-	int is_due; /* private, as are the next three */
+	int is_due; /* this field and the next three are private */
 	int has_live_migrations;
 	int has_ended; /* a move has ended since the last run */
 	int64_t due_ns;

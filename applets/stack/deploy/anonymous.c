@@ -75,7 +75,7 @@ struct predecessor {
 static bool find_predecessor(struct cli *cli, const struct service *stored, struct predecessor *out)
 {
 	struct arena *a = cli->arena;
-	struct errmsg ignored = { "" }; /* the caller warns of the volumes */
+	struct errmsg ignored = { "" }; /* the caller warns that the volumes are not kept */
 	const struct json *container = NULL;
 	struct objects tasks;
 
@@ -128,7 +128,7 @@ static void name_volumes(struct arena *a, const struct predecessor *former,
 			continue;
 		const char *name = former->task ? find_former_volume(a, former, m->target) : NULL;
 
-		if (name) /* no node lists that volume yet, so the label says where it is */
+		if (name) /* no node has reported that volume yet, so a label records its node */
 			spec->labels =
 				labels_with(a, &spec->labels, ORIGIN_LABEL, former->task->node_id);
 		else
@@ -163,7 +163,9 @@ void anonymous_keep(struct cli *cli, const struct service *stored, struct servic
 {
 	const char *origin = stored ? labels_get(&stored->spec.labels, ORIGIN_LABEL) : NULL;
 
-	/* Keep an earlier deploy's label, or unchanged files would update the service. */
+	/* Keep the label that an earlier deploy has set to record the node with the data. Without
+	 * it the spec would change, and the service would be updated although its files are the
+	 * same. */
 	if (origin && !labels_get(&stored->spec.labels, PERSISTENT_COMPOSE_LABEL))
 		spec->labels = labels_with(cli->arena, &spec->labels, ORIGIN_LABEL, origin);
 	if (!keep_volumes(cli, stored, spec))

@@ -19,7 +19,7 @@ enum engine_news {
 	ENGINE_SILENT,
 };
 
-/* A node that has had one of the tasks. */
+/* A node on which one of the removed tasks has run. */
 struct former_host {
 	const char *node_id;
 	enum engine_news news;
@@ -30,9 +30,9 @@ struct wait_for_end {
 	const struct stack_removal *removal;
 	struct map tasks; /* id of each task that was seen -> its container's id, or "" */
 	struct list hosts; /* struct former_host */
-	bool are_tasks_gone; /* from all hosts */
+	bool are_tasks_gone; /* the removed tasks are gone from all hosts */
 	uint64_t begin_ms;
-	struct errmsg told; /* the hosts that were printed last */
+	struct errmsg told; /* the list of hosts that was printed last */
 };
 
 /* The result of one poll. Each field is a list of hosts, such as "h1, h3 (down)", or "". */
@@ -165,7 +165,8 @@ static const char *with_host(struct arena *a, const char *list, const struct nod
 			    n->status.state == NODE_DOWN ? " (down)" : "");
 }
 
-/* An engine is asked only when its node has no task left. n may be NULL. */
+/* Returns true if the host's engine must be asked for remaining containers, which happens only once
+ * the managers list no removed task on its node. n may be NULL. */
 static bool must_ask_engine(const struct former_host *h, const struct node *n,
 			    const struct strings *with_tasks)
 {

@@ -85,7 +85,7 @@ enum { PART_TIMES, PART_ZONE, PART_OVERLAP, PART_MISSED, PARTS };
 static const char *const part_labels[PARTS] = { SCHEDULE_LABEL, SCHEDULE_ZONE_LABEL,
 						SCHEDULE_OVERLAP_LABEL, SCHEDULE_MISSED_LABEL };
 
-/* A schedule's values for those labels; NULL is the default. */
+/* One schedule's values for the labels in part_labels. NULL stands for the default. */
 struct schedule_draft {
 	const char *parts[PARTS];
 };

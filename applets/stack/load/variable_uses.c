@@ -83,7 +83,7 @@ static void gather_ingredients(struct loader *l, const char *name)
 		l->source->ingredients ? map_get(l->source->ingredients, slice_of(name)) : nullptr;
 
 	for (uint32_t i = 0; names && i < names->count; i++)
-		(void)files_variable(l, names->items[i]); /* the call notes it */
+		(void)files_variable(l, names->items[i]); /* reading a variable notes it as used */
 }
 
 void variable_uses_finish(struct loader *l, const struct yaml *service, struct stack_service *to)

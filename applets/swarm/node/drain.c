@@ -74,7 +74,8 @@ struct list drain_read_forecast(struct cli *cli, const char *node)
 	return all;
 }
 
-/* The services of a project share a line, and so do other services with the same reason. */
+/* Returns true if two services are printed on the same line of the forecast. The services of a
+ * project share a line, and so do other services with the same outcome and reason. */
 static bool shares_line(const struct forecast_answer *a, const struct forecast_answer *b)
 {
 	if (a->drain.kind != b->drain.kind || strcmp(a->drain.host, b->drain.host) != 0)
@@ -328,7 +329,8 @@ int drain_move_all(struct cli *cli, const char *node_id, struct strings *told, s
 {
 	struct arena *a = cli->arena;
 	struct strings done = {};
-	const char *avoided = "", *failure = nullptr; /* of the present move */
+	/* the current move's refused targets, and its last error */
+	const char *avoided = "", *failure = nullptr;
 
 	for (;;) {
 		struct list all;

@@ -61,7 +61,8 @@ void attached_inspected(struct bridges *bridges, struct worker_task *t, const st
 
 /* Returns true for a request that prunes volumes, images or containers. */
 bool prune_serves(struct slice method, struct slice target);
-/* Returns true for a prune of the builder's cache, with which `docker system prune` ends. */
+/* Returns true for a prune of the build cache, which is the last request of `docker system
+ * prune`. */
 bool prune_is_of_cache(struct slice method, struct slice target);
 /* Passes a prune of the build cache to Docker. Podman caches in images and lacks this route, so its
  * client is told that nothing was deleted. */

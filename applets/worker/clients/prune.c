@@ -5,7 +5,8 @@
 #include "http/url.h"
 
 enum {
-	PRUNE_WAIT_MS = 10000, /* for the engine and the assignments, after a start */
+	/* after the daemon's start, how long a prune waits for the engine and the node's tasks */
+	PRUNE_WAIT_MS = 10000,
 };
 
 /* Returns the path without its version, in a; empty if the request is no POST. */

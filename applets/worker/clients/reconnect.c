@@ -89,7 +89,8 @@ const char *reconnect_decide(struct reconnect *out, struct arena *a, const struc
 	const struct network_attachment *n = t->spec->networks_attachments.items;
 
 	if (!strings_have(&c->networks, n->network.spec.name))
-		return NULL; /* it has just left, and its task is about to end */
+		/* the container has just left the network, and its task is about to end */
+		return NULL;
 	struct slice rest = slice_of(n->addresses.items[0]);
 	const struct slice address = slice_cut(&rest, '/');
 

@@ -221,7 +221,8 @@ static void remove_if_doomed(struct retained *retained, const struct json *names
 	}
 }
 
-/* The tags of an image's configuration and pull stay as long as any of its tags is needed. */
+/* Records our tags of one image in the engine's list; `names` has all its tags. The tags for the
+ * image's configuration and for its pull are kept as long as any of its other tags is needed. */
 static void note_retained_image(struct retained *retained, const struct json *names,
 				const struct map *old)
 {
@@ -296,7 +297,7 @@ const char *retained_find_name(struct arena *a, const struct json *about, const 
 			const char *name = arena_str(a, json_string(e));
 
 			if (!is_digest && strchr(name, '@'))
-				continue; /* containerd's store has it in both lists */
+				continue; /* containerd's store lists digests among the tags, too */
 			if (strcmp(own_tags_of_name(a, name), key) == 0 ||
 			    strcmp(own_tags_of_pull(a, name), key) == 0)
 				return name;
@@ -306,8 +307,9 @@ const char *retained_find_name(struct arena *a, const struct json *about, const 
 	return NULL;
 }
 
-/* Removes the name that we gave to an unused image, or the key of an image that has lost its name.
- * While a fetch runs, a missing name is expected: the fetch is about to set it. */
+/* Handles the inspection of an image to which we gave a name. If the image is unneeded
+ * (RETAINED_LOOK), begins to remove that name. If the image has lost the name, removes our tag,
+ * unless a fetch is running and is about to set the name. */
 static void check_given_name(struct retained *retained, const struct event_engine_reply *ev,
 			     int is_fetching)
 {
@@ -364,7 +366,8 @@ static void saw_sought_image(struct retained *retained, const struct event_engin
 	retained->is_due = 1;
 }
 
-/* An image restored from a backup may have a new id, but it has our tag for its former id. */
+/* Returns true if the inspected image has this id, or our tag for this id. An image that was
+ * restored from a backup may have a new id, but keeps the tag. */
 static bool is_image_of_id(struct arena *a, const struct json *about, struct slice id)
 {
 	const char *key = own_tags_of_id(a, OWN_TAG_PUSHED, arena_str(a, id));

@@ -24,9 +24,10 @@
 enum {
 	/* how long an unneeded tag stays, so that the leader can ask for it first */
 	RETAINED_UNUSED_MS = 60000,
-	/* how long it stays for an image that the engine may still be unpacking */
+	/* like RETAINED_UNUSED_MS, for an image that the engine may still be unpacking */
 	RETAINED_LOADING_MS = 3600000,
-	RETAINED_LIST_MS = 30000, /* between two lists, while the node has or needs such images */
+	/* the pause between two listings, while the node has or needs images with our tags */
+	RETAINED_LIST_MS = 30000,
 	/* the pause between attempts to remove a destroyed project's image */
 	RETAINED_DOOMED_MS = 2000,
 	RETAINED_NAME_SIZE = 512, /* a repository has at most 255 bytes, and a tag 128 */
@@ -35,8 +36,8 @@ enum {
 enum retained_call {
 	RETAINED_LIST,
 	RETAINED_TAG,
-	RETAINED_CHECK, /* whether a named key's image still has the name */
-	RETAINED_LOOK, /* like RETAINED_CHECK, for an unused key */
+	RETAINED_CHECK, /* checks that an image still has the name that we gave it after a fetch */
+	RETAINED_LOOK, /* like RETAINED_CHECK, before the tag of an unneeded image is removed */
 	RETAINED_USERS, /* lists the containers that use the image's name */
 	RETAINED_UNNAME, /* removes the image's name */
 	RETAINED_REMOVE,
@@ -61,13 +62,14 @@ struct retained {
 	struct map tags; /* key of our tag -> what the last list has shown */
 	struct map needed; /* the keys that the leader needs */
 	struct map to_tag, to_remove; /* keys whose tags must be added, or removed */
-	struct map to_check; /* named keys: a build or a pull may have taken the name */
+	/* keys of the names that we gave to images; a build or a pull may have moved the name */
+	struct map to_check;
 	enum retained_call asked;
 	char key[OWN_TAG_SIZE]; /* the key that the current call is about */
 	char name[RETAINED_NAME_SIZE]; /* for RETAINED_USERS, RETAINED_SEEK and doomed names */
 	uint64_t call;
 	uint64_t list_ms; /* when to list the tags; 0: not needed */
-	int is_known; /* a list has arrived */
+	int is_known; /* the engine's list of images has arrived */
 	int is_due; /* the report may have changed */
 	uint64_t sent_session; /* the session in which the last report was sent */
 	uint8_t sent[SHA256_LEN]; /* the digest of the last report */

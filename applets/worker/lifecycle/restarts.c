@@ -41,13 +41,14 @@ static bool may_start_again(const struct lifecycle *life, const struct worker_ta
 	 * task. */
 	if (is_on_its_own(life))
 		return t->spec->may_restart_alone;
-	/* With a manager, a task that does not restart in place gets a replacement. */
+	/* While a manager is reachable, it replaces a task that does not restart in place. */
 	if (!t->restart.is_in_place)
 		return false;
 	/* The task's spec may be outdated until the leader has sent all of the node's tasks. */
 	if (!has_manager(life))
 		return false;
-	/* The managers may have given the task up, or the node may have asked them to. */
+	/* Do not start a task that the managers have declared lost, or that this node has asked
+	 * them to replace. */
 	return !t->spec->is_lost && !life->engine->gave_up;
 }
 
@@ -138,12 +139,14 @@ void restarts_saw_running(struct lifecycle *life, struct worker_task *t, const s
 	};
 	struct restart_state *restart = &t->restart;
 	int activity = c->is_paused ? ACTIVITY_PAUSED : ACTIVITY_UP;
-	/* Docker calls a container unhealthy from a pause until its next check. */
+	/* Docker reports a container as unhealthy from a pause until its next health check, so keep
+	 * the previous health during that time. */
 	int health = c->health == HEALTH_UNHEALTHY && (c->is_paused || !c->failed_checks) ?
 			     restart->run.health :
 			     statuses[c->health];
 
-	/* An early check has passed, perhaps under the last daemon. */
+	/* The engine has not checked the container yet, but the node's own early health check has
+	 * passed, perhaps under the previous daemon. */
 	if (c->health == HEALTH_STARTING && early_check_precedes_engine(c) &&
 	    (restart->early.has_passed || restart->run.health == HEALTH_STATUS_HEALTHY))
 		health = HEALTH_STATUS_HEALTHY;
@@ -174,11 +177,11 @@ static void back_off(struct lifecycle *life, struct worker_task *t, int64_t past
 		restart->backoff_ms = BACKOFF_MAX_MS;
 	int64_t pause_ms = (int64_t)restart->backoff_ms;
 
-	/* Clients fill in the default delay, so a task that restarts in place ignores that
-	 * value. */
+	/* Wait for the restart policy's delay if that is longer. A task that restarts in place
+	 * ignores a delay that equals the default, because clients fill that value in unasked. */
 	if (delay / MS_NS > pause_ms && !(restart->is_in_place && delay == RESTART_DELAY_DEFAULT))
 		pause_ms = delay / MS_NS;
-	if (past_ms > 0) /* else the clock was set back */
+	if (past_ms > 0) /* past_ms is negative if the clock was set back */
 		pause_ms -= past_ms;
 	restart->due_ms = life->step->now_ms + (uint64_t)(pause_ms > 0 ? pause_ms : 0);
 }
@@ -211,7 +214,8 @@ static bool take_attempt(struct lifecycle *life, struct worker_task *t)
 	return t->spec->attempts_used + restart->run.restarts - restart->forgiven < p->max_attempts;
 }
 
-/* Returns true if the program was cut short, and only a user may start it again. */
+/* Returns true if the container was stopped from outside, and its service never restarts by itself,
+ * so that only a user may start it again. */
 static bool must_stay_down(const struct worker_task *t)
 {
 	const enum end_kind end = t->restart.end;
@@ -275,7 +279,7 @@ static enum end_news classify_end_news(const struct worker_task *t)
 	/* Once an end has been recorded, the container is waiting or at rest. */
 	if (!restartable_is_waiting(t) && !restartable_is_at_rest(t))
 		return END_IS_NEW;
-	/* Only a final failure needs a text. */
+	/* Only a container that has failed for good needs an error text. */
 	if (restart->run.activity != ACTIVITY_ENDED || !restart->run.exit_code)
 		return END_IS_KNOWN;
 	return t->err.text[0] || restart->hook_error.text[0] ? END_IS_KNOWN : END_LACKS_TEXT;
@@ -297,7 +301,8 @@ static void note_new_end(struct lifecycle *life, struct worker_task *t, const st
 		restart->backoff_ms = 0;
 	restart->run.activity = (int)plan_after_end(life, t);
 	assert(restartable_is_waiting(t) || restartable_is_at_rest(t));
-	/* The signal of a user's restart is no crash, and the count of crashes begins again. */
+	/* A container that was stopped for a user's restart has not crashed, so drop its exit code
+	 * and reset the count of restarts. */
 	if (restart->end == END_ORDERED && is_start_desired(t) && restartable_is_waiting(t)) {
 		restart->run.exit_code = 0;
 		restart->run.restarts = restart->forgiven = 0;
@@ -358,7 +363,7 @@ static bool needs_restart_for_health(const struct lifecycle *life, const struct 
 {
 	if (t->restart.run.health != HEALTH_STATUS_UNHEALTHY)
 		return false;
-	/* A user has paused it. */
+	/* Do not restart a container that a user has paused. */
 	if (t->restart.run.activity != ACTIVITY_UP)
 		return false;
 	/* An unhealthy container is better than none: stop it only if it may start again. */
@@ -374,7 +379,7 @@ void restarts_review_running(struct lifecycle *life, struct worker_task *t)
 	if (!t->restart.is_in_place || t->restart.halt)
 		return;
 	if (desired && desired->kind == DESIRED_START)
-		note_desired_state_reached(life, t); /* it runs already */
+		note_desired_state_reached(life, t); /* the container already runs */
 	else if (desired)
 		restartable_halt(life->tasks, t, END_ORDERED);
 	if (needs_restart_for_health(life, t))
@@ -392,8 +397,8 @@ static bool has_come_so_far(const struct worker_task *t, struct slice how)
 						run->health == HEALTH_STATUS_HEALTHY));
 }
 
-/* Returns true if this node is starting a task of the entry's service, and no task meets the
- * entry's condition yet. */
+/* `entry` is one of t's dependencies, "SERVICE:CONDITION". Returns true if this node is starting a
+ * task of that service, and none of its tasks meets the condition yet. */
 static bool is_on_its_way(const struct lifecycle *life, const struct worker_task *t,
 			  struct slice entry)
 {
@@ -487,8 +492,9 @@ static bool is_stop_over(const struct lifecycle *life, const struct worker_task 
 enum resting_change {
 	RESTING_UNCHANGED,
 	RESTING_STOP_IS_OVER,
-	RESTING_STAYS_DOWN, /* staying down fulfils the pending desired state */
-	RESTING_STARTS, /* the pending desired state is fulfilled only by a start */
+	/* the user's pending request is fulfilled if the container stays down */
+	RESTING_STAYS_DOWN,
+	RESTING_STARTS, /* the user's pending request can only be fulfilled by a start */
 };
 
 static enum resting_change classify_resting(const struct lifecycle *life,
@@ -513,7 +519,8 @@ static void mark_stopped(const struct lifecycle *life, struct worker_task *t)
 		return;
 	run->activity = ACTIVITY_STOPPED;
 	forget_start_error(t);
-	/* Only a later start of the engine ends this stop. */
+	/* The stop lasts until the engine's next start. Advance its time, so that a start of the
+	 * engine that has already happened does not end it. */
 	if ((t->ran || is_stop_temporary(t)) && run->ended_at < life->engine->since_ns)
 		run->ended_at = life->engine->since_ns;
 }
@@ -542,7 +549,7 @@ static void review_resting(struct lifecycle *life, struct worker_task *t)
 			run->stays_stopped = 0;
 			t->restart.hook_error.text[0] = '\0';
 		}
-		t->restart.due_ms = 0; /* a user's start does not back off */
+		t->restart.due_ms = 0; /* a start that a user has asked for has no back-off delay */
 		assert(!restartable_is_at_rest(t));
 		break;
 	}

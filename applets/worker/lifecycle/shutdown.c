@@ -1,11 +1,13 @@
 /* Tells the managers why this node's daemon is about to end. See enum exit_reason in config.h.
  *
- * The managers replace the tasks of a node that is down without waiting for their end. Two tasks
- * must not write to the same storage, so tasks whose storage other hosts may share end first.
+ * The managers replace the tasks of a node that is down without waiting for them to end. Two tasks
+ * must not write to the same storage, so the node first stops the tasks whose storage other hosts
+ * may share.
  *
- * A node in a container learns of a shutdown only when the engine stops it. By then the engine
- * takes no more requests, but it still sends events. So the event of an end must be enough.
- * If it refuses connections, and so counts as lost, silent_engine.c decides. */
+ * A node that runs in a container learns of a shutdown only when the engine stops that container.
+ * By then the engine accepts no requests, but still sends events. So the event for a container's
+ * end must be enough, without an inspection. If the engine refuses connections, and so counts as
+ * lost, silent_engine.c decides. */
 #include <string.h>
 #include "applets/worker/lifecycle/lifecycle.h"
 
@@ -75,7 +77,8 @@ static void vacate_node(struct lifecycle *life)
 
 		if (!is_waited_for(life, t) || !may_write_shared(t))
 			continue;
-		/* No other node replaces such a task, so no second writer can start. */
+		/* No other node replaces a task that restarts here after the boot, so no second
+		 * writer can start. */
 		if (restartable_outlasts_boot(life->tasks, t))
 			continue;
 		has_writer = true;

@@ -1,4 +1,5 @@
-/* Implements named_ports.h. Each such task has two chains, so other nodes' tables have none. */
+/* Implements named_ports.h. Each task with such a server gets two nftables chains of its own, so a
+ * node without such a task has no extra rules. */
 #include "applets/worker/network/named_ports.h"
 #include <endian.h>
 #include <linux/in.h>
@@ -12,7 +13,7 @@
 enum {
 	WORD_DIGITS = 8, /* the kernel prints an address as words of 32 bits, in its byte order */
 	AFTER_TRANSLATION = 300,
-	BEFORE_ZONES = -310, /* the chain "enter" */
+	BEFORE_ZONES = -310, /* an nftables priority, before that of the chain "enter" */
 	SOURCE_PORT = 0,
 	DESTINATION_PORT = 2,
 	QUOTED_PROTOCOL = 8 + 9, /* offsets in an ICMP error, which quotes a packet (RFC 792) */
@@ -227,7 +228,9 @@ static void begin_named_rule(struct nft_rule *rule, struct buf *out, const char 
 	nft_in_subnet(rule, end, &(struct ip_subnet){ ip_of_v4(address), 32 });
 }
 
-/* An ICMP error, as for a packet that is too large, must quote the server's address, too. */
+/* Adds the rules that send packets for `arrival`, the address that clients use, to the server's
+ * address. The packet that an ICMP error quotes, for example an oversized one, gets the server's
+ * address, too. */
 static void add_arrival_rules(struct buf *out, const char *chain, uint32_t arrival,
 			      const struct named_port *p)
 {
@@ -248,7 +251,8 @@ static void add_arrival_rules(struct buf *out, const char *chain, uint32_t arriv
 	nft_rule_end(&rule);
 }
 
-/* The answers to other tasks in the server's own network stay as they are. */
+/* Adds the rule that makes the server's replies come from `arrival`, the address to which its
+ * clients have connected. Replies to other tasks in the server's own network are not changed. */
 static void add_departure_rule(struct buf *out, const char *chain, uint32_t arrival,
 			       const struct named_port *p)
 {

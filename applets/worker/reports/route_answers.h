@@ -17,7 +17,7 @@ struct route_answers {
 	struct map routes; /* "SERVICE-ID ROUTE" -> lb's response counts; private from here on */
 	struct map watched; /* ids of services */
 	uint64_t readings, read_ms; /* how often lb's counters have been read, and when last */
-	bool has_news; /* a report may be due */
+	bool has_news; /* a report to the leader may be due */
 };
 
 void route_answers_done(struct route_answers *all);

@@ -17,7 +17,8 @@
 enum {
 	WORKER_TASKS_MAX = 20000, /* on one node, including tasks being removed */
 	WORKER_ID_MAX = 64, /* length of a container's id in hex; a task's id has 25 characters */
-	WORKER_NAME_SIZE = 256, /* Compose's name of a container is also a name in DNS */
+	/* enough for Compose's container name, which must also be a valid DNS name */
+	WORKER_NAME_SIZE = 256,
 };
 
 /* The state of a task's container, which determines the next call (table in lifecycle.c). */
@@ -84,8 +85,8 @@ enum drain_scope { DRAIN_NOTHING, DRAIN_ROUTES, DRAIN_ALL };
 
 enum drain_stage {
 	DRAIN_NOT_BEGUN,
-	DRAIN_PAUSES, /* until search_ms */
-	DRAIN_ASKS, /* the step's search will include the task */
+	DRAIN_PAUSES, /* waits until search_ms */
+	DRAIN_ASKS, /* the next search for open connections will include the task */
 	DRAIN_AWAITS_ANSWER,
 	DRAIN_OVER,
 };
@@ -135,7 +136,7 @@ struct worker_task {
 	enum task_presence presence;
 	int is_sought; /* the kernel's next answer decides `presence` */
 	int ran; /* it was running at some time: only then it is kept as history */
-	int is_new; /* this process has created or started it */
+	int is_new; /* this process has created or started the task's container */
 	int is_unverified; /* only the managers say that it runs: inspect before reporting */
 	struct restart_state restart;
 	struct twins twins;
@@ -155,9 +156,10 @@ struct worker_task {
 	struct drain_state drain;
 	uint64_t check_ms; /* when a health check is due, on Podman; 0: never */
 	char checked[64]; /* start of the last check, in the engine's format */
-	/* It may have files of secrets and configs, also from an earlier daemon. */
+	/* The task may have files of secrets and configs on disk, perhaps from an earlier
+	 * daemon. */
 	int may_have_files;
-	int has_files; /* this process has written them */
+	int has_files; /* this process has written the files of its secrets and configs */
 	/* the spec has named other secrets or configs since the files were written */
 	int has_outdated_files;
 	int has_resolver; /* its files include a resolv.conf */
@@ -171,15 +173,21 @@ struct worker_task {
 	uint64_t looked; /* the tick of pulls.c at which `origin` was read */
 	/* why the image could not be fetched, or why another prerequisite failed */
 	struct errmsg why;
-	int is_impatient; /* it asks other nodes while the registry is silent */
-	int has_fetched; /* another node may have sent its image */
+	/* it asks other nodes for its image, because the registry does not answer */
+	int is_impatient;
+	int has_fetched; /* a fetch from other nodes has ended, and may have brought its image */
 	/* our tag to look for if the engine still lacks the image's name */
 	enum own_tag_kind sought_tag;
-	int looks_for_id; /* its pushed image lacks our tag */
-	char image_id[OWN_TAG_SIZE]; /* the engine's id of an image that lacks the name, or "" */
-	char listed_image[OWN_TAG_SIZE]; /* the id of its listed container's image, or "" */
-	char listed_name[WORKER_NAME_SIZE]; /* Compose's name by that container's labels, or "" */
-	int64_t listed_s; /* when that container was created, as Unix time */
+	int looks_for_id; /* its pushed image lacks our tag, so the engine is asked for it by id */
+	/* the engine's id of the task's image, if the engine does not know that image by name; or
+	 * "" */
+	char image_id[OWN_TAG_SIZE];
+	/* the image id of the task's container in the engine's list, or "" */
+	char listed_image[OWN_TAG_SIZE];
+	/* the name that Compose would give the listed container, by its labels; or "" */
+	char listed_name[WORKER_NAME_SIZE];
+	/* the creation time of the task's container in the engine's list, as Unix time */
+	int64_t listed_s;
 	/* for IMAGE_STEP_COMPARE: the processor that the task's image is for */
 	char foreign_processor[16];
 	/* the reported status: */
@@ -187,7 +195,7 @@ struct worker_task {
 	int dirty;
 	int end_known; /* the manager knows that it has ended: do not report that */
 	const char *message; /* a string literal */
-	int is_fetching; /* the task is preparing, and wants its image from other nodes */
+	int is_fetching; /* the task is preparing, and asks other nodes for its image */
 	uint64_t preparing_ms; /* when it became PREPARING */
 	char awaited[256]; /* as in struct task_status; "": nothing (lifecycle/wait_reason.c) */
 	struct errmsg err;
@@ -198,7 +206,7 @@ struct worker_task {
 	int64_t pid, exit_code;
 	uint64_t mac; /* this and the next field are as in struct container_status */
 	int has_other_dns;
-	struct arena seen; /* owns all below */
+	struct arena seen; /* owns the memory of all fields below */
 	struct strings image_volumes, anonymous; /* as in struct container_status */
 	/* The path of the container's resolv.conf, and the gateway to list in it. Both are NULL,
 	 * except for a container outside any service that was created without this network's

@@ -26,12 +26,13 @@ void twins_recall(const struct worker_tasks *tasks, struct worker_task *t, const
 	snprintf(t->twins.own, TWINS_ID_SIZE, "%s", *id ? id : OWN_IS_GONE);
 	if (!twins_is_other(t, slice_of(t->container)))
 		return;
-	/* The engine's list has come first, and may have had both containers. */
+	/* The engine's list arrived before the stored status, and may have included both the task's
+	 * own container and the recreated one. */
 	const bool has_both = strcmp(t->twins.other, id) == 0;
 
 	twins_note(tasks, t, slice_of(t->container));
 	snprintf(t->container, sizeof(t->container), "%s", has_both ? id : "");
-	t->running = has_both && *id; /* until its inspection */
+	t->running = has_both && *id; /* assumed until the container is inspected */
 }
 
 void twins_saw_removal(const struct worker_tasks *tasks, struct worker_task *t)
@@ -60,7 +61,8 @@ void twins_review(struct worker_tasks *tasks, struct worker_task *t)
 void twins_inspected(struct worker_tasks *tasks, struct worker_task *t, const struct container *c)
 {
 	assert(twins_is_other(t, slice_of(t->container)));
-	t->ran = 1; /* otherwise the container would be removed before its start */
+	/* otherwise the new container would be removed before the updater starts it */
+	t->ran = 1;
 	t->running = c->state == CONTAINER_RUNNING;
 	t->restart.is_paused = c->is_paused;
 	t->twins.has_run |= c->started_at > 0;

@@ -14,7 +14,7 @@
 #include "applets/lib/engine/container.h"
 
 enum {
-	TWINS_ID_SIZE = 65, /* of a container's id, with its NUL */
+	TWINS_ID_SIZE = 65, /* the size of a container's id, with its NUL */
 	/* How long to wait for a recreated container: an updater stops all outdated containers
 	 * before it creates the first copy. */
 	TWINS_WAIT_MS = 5 * 60 * 1000,
@@ -28,7 +28,8 @@ struct twins {
 	char other[TWINS_ID_SIZE];
 	uint64_t noted_ms; /* when the engine last reported `other` */
 	bool has_run; /* the adopted container has run, which is not reported yet */
-	/* keep the task's files until then, because a copy needs them to start; or 0 */
+	/* until this time the task's files are kept, because a recreated container needs them to
+	 * start; or 0 */
 	uint64_t awaited_ms;
 };
 

@@ -42,7 +42,8 @@ enum {
 
 struct idle_round {
 	struct arena arena;
-	struct session_round message; /* its copies have what a job needs */
+	/* its list of copies also has the fields that only the checking job needs */
+	struct session_round message;
 	bool is_own; /* this node holds the copies, and began the round */
 	uint64_t job; /* the running job, or 0 while this node waits for the answer */
 	uint64_t began_ms;
@@ -184,7 +185,8 @@ void idle_rounds_fetched(struct duties *duties, struct transfer_assignment *assi
 			assignment->started_ms + transfer_interval_ms(assignment->what) / 4;
 }
 
-/* Returns true if a move writes to the same folder, or is about to. */
+/* Returns true if a move writes to the same folder in DATA/copies as this transfer, or is about
+ * to. */
 static bool shares_folder(const struct duties *duties, const struct transfer_assignment *assignment)
 {
 	for (struct map_entry *e = map_first(&duties->all); e; e = map_next(e)) {
@@ -205,8 +207,8 @@ static bool may_ask(const struct duties *duties, const struct transfer_assignmen
 	       !shares_folder(duties, assignment);
 }
 
-/* Returns true if d's copy may be checked for changes early, together with the copy `first`, which
- * is due. */
+/* Returns true if the copy of `assignment` may be checked for changes early, together with the copy
+ * of `first`, which is due. */
 static bool may_join(const struct duties *duties, const struct transfer_assignment *assignment,
 		     const struct transfer_assignment *first)
 {
@@ -315,7 +317,8 @@ static void take_answer(struct duties *duties, const struct session_round *answe
 	sort_copies(duties, r, &answer->copies, answer);
 	free_round(map_remove(&duties->rounds, map_id_key(&id)));
 	if (answer->copies.count)
-		reverse_dial_listen(duties); /* stores the confirmations */
+		/* also has the daemon store which copies were confirmed as current */
+		reverse_dial_listen(duties);
 }
 
 /* ---- the home ---- */

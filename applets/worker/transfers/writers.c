@@ -87,7 +87,7 @@ static bool is_idle_container(const struct worker_task *t)
 static bool would_disturb_job(const struct transfer *x, const struct worker_task *t)
 {
 	if (x->action == TRANSFER_SEND &&
-	    !transfer_is_final(x)) /* this job freezes the running containers */
+	    !transfer_is_final(x)) /* a regular copy can freeze running containers */
 		return !is_idle_container(t) && !(t->running && t->pid > 0);
 	return x->action == TRANSFER_SEND || x->action == TRANSFER_REMOVE || !is_idle_container(t);
 }

@@ -35,11 +35,13 @@ struct project_model {
 	struct deployment now;
 	struct deployment revisions[NUMBERS]; /* an entry is known only if it has an image */
 	bool had_password; /* has_password at the last `up` */
-	bool may_ask; /* a rollback has made had_password uncertain */
+	/* after a rollback, `up` may or may not stop at the missing password variable */
+	bool may_ask;
 	/* the images that the next `up` may deploy; if empty, it must be told to build */
 	uint64_t images;
 	uint64_t given; /* all images that the project has been given */
-	uint64_t before_hand; /* `images` before a manual build that is not deployed yet */
+	/* the value of `images` before a `docker build` by hand that is not deployed yet */
+	uint64_t before_hand;
 	uint64_t keys; /* all secrets that it has had since the last `down -v` */
 	const struct clone *key_source; /* the clone that last replaced the secret */
 	/* the last known containers, or nullptr if the command may replace them */
@@ -50,7 +52,8 @@ struct team {
 	struct console *console;
 	struct rng rng;
 	struct clone clones[CLONES], *clone; /* the clone in which the act happens */
-	struct project_model projects[PROJECTS], *project; /* the project of that act */
+	/* the project that the current act is about */
+	struct project_model projects[PROJECTS], *project;
 	int commits, builds;
 };
 
@@ -197,8 +200,10 @@ static void note_build(struct team *t, int image)
 		p->images |= p->before_hand;
 }
 
-/* A build by hand may have deleted the project's own image before its release. If the other project
- * has taken the name since, the command builds from this clone, which must give a new number. */
+/* Lets the next command build a new image. A `docker build` by hand may have deleted the project's
+ * image before it was deployed. If the other project has taken the image name since, the command
+ * builds from this clone. So the Dockerfile gets a new number, by which that image is
+ * recognised. */
 static void allow_rebuild(struct team *t)
 {
 	struct project_model *p = t->project;
@@ -266,7 +271,7 @@ static void note_release(struct team *t)
 	}
 	note_key(t, files.key);
 	d->files = files;
-	d->replicas = 0; /* any */
+	d->replicas = 0; /* any number is accepted */
 	d->has_password = p->had_password = t->clone != &t->clones[WITHOUT_ENV];
 	p->may_ask = false;
 	if (!p->has_web || old.replicas != 1 || old.files.web != files.web ||
@@ -404,7 +409,8 @@ static void act_roll_back(struct team *t)
 	p->now.replicas = 0;
 	p->now.files.key = old.files.key; /* a replaced secret does not come back */
 	p->may_ask |= p->now.has_password != p->had_password;
-	/* `up` keeps the restored image, unless another one still waits for its release. */
+	/* The next `up` keeps the image that the rollback has restored, unless a newly built image
+	 * has not been deployed yet. */
 	if (!p->now.is_image_set) {
 		p->images = set_of(p->now.image) | (p->images & ~set_of(old.image));
 		if (p->before_hand)
@@ -422,7 +428,8 @@ static void act_down(struct team *t)
 	demand_compose(t, ends ? "down -v" : "down");
 	if (ends)
 		*p = (struct project_model){ .name = p->name };
-	if (p->images) /* no image runs that `up` could keep */
+	/* after `down`, the next `up` may deploy any image that the project has had */
+	if (p->images)
 		p->images |= p->given;
 	p->has_web = p->has_db = false;
 	p->web_containers = p->db_containers = nullptr;
@@ -466,7 +473,8 @@ static void act_commit(struct team *t)
 		files.web = t->commits;
 	if (rng_chance(&t->rng, 1, 2))
 		files.db = t->commits;
-	if (rng_chance(&t->rng, 2, 3)) /* or the commit undoes the secret's edits */
+	/* otherwise the commit keeps the secret, and so undoes uncommitted edits of it */
+	if (rng_chance(&t->rng, 2, 3))
 		files.key = rng_chance(&t->rng, 3, 4) ? t->commits : 1;
 	commit_files(t, files);
 }

@@ -39,7 +39,8 @@ struct host *computers_manager(struct scenario *s, const struct computer *c);
 void computers_run(struct scenario *s, const char *name, struct strings words);
 /* Lets a command see the computer's files, variables and git, until the next call. */
 void computers_equip(struct computer *c, struct cli *cli, struct compose_edge *edge);
-/* Returns the Dockerfile in the working directory of that computer, or NULL. */
+/* Returns the Dockerfile in the working directory of the computer from the last computers_equip, or
+ * NULL. */
 const char *computers_dockerfile(void);
 void computers_done(struct scenario *s);
 #endif

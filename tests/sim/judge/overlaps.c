@@ -13,7 +13,8 @@ static bool is_stop_first_successor(const struct judge *j, const struct containe
 	       !s->is_job && !s->starts_first && s->started_first_us < before.at_us;
 }
 
-/* Returns true if the service of `old` had lost its use for the volume when c was placed. */
+/* Returns true if the service of `old` had stopped using the volume by the time that c was
+ * placed. */
 static bool has_outlived_use(const struct judge *j, const struct container *c,
 			     const struct container *old, const struct history *h)
 {
@@ -36,7 +37,9 @@ static void check_same_machine(struct judge *j, int machine, const struct contai
 		const struct use *u = specs_use(s, h);
 
 		if (specs_need(s, h) && !u->slot && s->replicas > 1)
-			continue; /* its replicas run side by side anyway */
+			/* several replicas share this volume, so they write to it side by side
+			 * anyway */
+			continue;
 		if (!c->is_read_only[i] && content_is_written_by(old, h->name) &&
 		    (is_stop_first_successor(j, c, old) || has_outlived_use(j, c, old, h)))
 			judge_rule(
@@ -101,7 +104,7 @@ void overlaps_start(struct judge *j, int machine, const struct container *c)
  * container its grace period again, or a minute if it has no task. */
 void overlaps_demand_naming(struct judge *j, int machine)
 {
-	/* Restored managers may want a container to run on. */
+	/* After a restore, the managers may withdraw the stop order of a container. */
 	const uint64_t withdrawn_us = j->restored_us ? j->restored_us + ACTION_US : 0;
 
 	for (const struct container *c = j->world->machines[machine].containers; c; c = c->next) {

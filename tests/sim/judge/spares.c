@@ -24,8 +24,8 @@ static bool is_spare_usable(const struct judge *j, const struct history *h, cons
 	       content_includes(h->newest, p->last) && is_spare_on_disk(j, h, p);
 }
 
-/* Stops at an unusable copy, even if it is not known to be reported: the leader may have heard of
- * it, and then it has replaced the earlier ones. */
+/* The search stops at an unusable copy, even if that copy is not known to be reported. The leader
+ * may have heard of it, and would then have forgotten the earlier copies. */
 const struct spare *spares_best(const struct judge *j, const struct history *h)
 {
 	for (const struct spare *p = h->spares; p && is_spare_usable(j, h, p); p = p->before) {
@@ -158,8 +158,8 @@ static bool may_be_too_old(const struct judge *j, const struct history *h, const
 	return false;
 }
 
-/* Returns true if a node has as much as the copy, or if the leader cannot know yet that none
- * has. */
+/* Returns true if a reachable node has all the writes that the copy p has, or if the leader cannot
+ * rule that out yet. */
 static bool may_have_data_in_reach(const struct judge *j, const struct history *h,
 				   const struct spare *p)
 {
@@ -190,7 +190,8 @@ static bool is_used_on_peer(const struct judge *j, const struct history *h, cons
 	return false;
 }
 
-/* Returns true if only the wait for the home hinders a failover to that copy. */
+/* Returns true if a failover to the copy p has nothing left to wait for except the delay after the
+ * loss of the volume's home node. */
 static bool is_failover_due(const struct judge *j, const struct history *h, const struct spare *p)
 {
 	const uint64_t since_us = h->stranded_us ? h->stranded_us : j->world->now_us;
@@ -229,7 +230,8 @@ static uint64_t find_slot(const struct judge *j, const struct history *h)
 static bool is_lacking(const struct judge *j, const struct history *h, const struct spare *p,
 		       const struct history *other)
 {
-	/* No failover may undo an import, also if no task has seen it yet. */
+	/* No failover may undo an import, so a volume that was imported after its last task was
+	 * placed has no usable copy. */
 	const struct spare *own =
 		other->imported_us > other->placed_us ? NULL : spares_best(j, other);
 

@@ -130,7 +130,8 @@ static void remove_at_last(struct life *l, const char *name)
 
 	if (!provider_config(p, name) || live_command(l, "rm -y", name) == 0)
 		return;
-	/* A new secret cannot tell an account with nothing left from another account. */
+	/* `rm` may fail only if the API secret was rotated and nothing of the machine is left,
+	 * because it then cannot tell whether the new secret is for the same account. */
 	if (strcmp(p->secret, "rotated") != 0 || provider_named(p, PROVIDER_SERVER, name) ||
 	    provider_named(p, PROVIDER_KEY, name))
 		l->fault = "rm fails";

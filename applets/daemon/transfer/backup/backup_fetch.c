@@ -169,7 +169,7 @@ static const char *enter_fetch_slot(struct capture *capture, const char *slot)
 	job_enter_copies(job);
 	job_remove_tree(slot);
 	blocks_enter(capture->blocks);
-	(void)blocks_open(capture->blocks); /* the folder is new */
+	(void)blocks_open(capture->blocks); /* a new folder has no manifest to return */
 	job_check(mkdir(folder, 0700), folder);
 	return folder;
 }

@@ -94,7 +94,7 @@ static const char *find_saved_root(struct job_volumes *volumes, const struct tra
 		job_fail(ERR_NO_VOLUME, "the engine has lost the volume %s", name);
 	const char *device = json_text(&job->arena, json_get(about, "Options"), "device");
 
-	if (!part->is_live) /* else only the engine reads it */
+	if (!part->is_live) /* skip the check for a live folder, which only the engine reads */
 		job_refuse_unseen(v.place && *device == '/' ? job_check_path(job, device) :
 							      v.unseen);
 	if (v.place && marks_is_replacing(volumes, v.place))
@@ -218,7 +218,9 @@ static const char *plan_saved_volume(struct capture *capture, struct transfer *x
 		return own_mount_path(job, file);
 	}
 	if (!S_ISDIR(st.st_mode)) {
-		(void)unlink(arena_printf(&job->arena, "%s/" STORED_COPY, staging)); /* first */
+		/* Remove the manifest first, so that a half-deleted folder never looks like a
+		 * copy. */
+		(void)unlink(arena_printf(&job->arena, "%s/" STORED_COPY, staging));
 		job_remove_tree(staging);
 		return persistent_path(part->name) ? persistent_path(part->name) : part->name;
 	}
@@ -252,7 +254,9 @@ static struct strings list_empty_volumes(struct capture *capture, const struct t
 					   find_saved_root(capture->volumes, x, part);
 
 		if (*part->name == '/' && container_mounts_find(capture->job, AT_FDCWD, part->name))
-			continue; /* the node's notice reports it, or its part fails */
+			/* a container's mount covers the folder, which a notice or a failed backup
+			 * reports */
+			continue;
 		if (root && dir_walk(root, 0, stop_at_file, NULL) == 0)
 			empty = strings_with(a, &empty, part->name);
 	}
@@ -365,7 +369,8 @@ static const struct container_mount *find_guest_with_data(struct job_volumes *vo
 	return NULL;
 }
 
-/* Notes a volume whose backup must fail, because it would lack the files. */
+/* Adds the volume to the report if its backup must fail because some of its files cannot be read:
+ * its disk is not mounted, a container's mount hides data, or an SQLite file would lack its WAL. */
 static void note_unread_volume(struct job_volumes *volumes, const struct transfer *x,
 			       const struct restic_part *part, struct restic_report *report)
 {

@@ -101,7 +101,7 @@ static void remove_slot(const char *path)
 	if (fd < 0)
 		return;
 	(void)flock(fd, LOCK_EX); /* a cancelled job may still write */
-	/* first, so that a partial folder never looks like a copy */
+	/* Remove the manifest first, so that a half-deleted folder never looks like a copy. */
 	(void)unlinkat(fd, STORED_COPY, 0);
 	job_remove_tree(path);
 	close(fd);

@@ -15,7 +15,7 @@ struct comparison {
 	struct manifest_reader reader;
 	struct manifest_entry next; /* at the manifest's end, it has the depth 0 and no name */
 	bool is_corrupt;
-	dev_t device; /* of the volume's folder */
+	dev_t device; /* the device that holds the volume's folder */
 	uint32_t depth; /* the number of open folders */
 	struct dir folders[MANIFEST_DEPTH_MAX + 1];
 };
@@ -50,7 +50,8 @@ static bool has_same_blocks(struct comparison *c, const struct volume_file *f)
 	return !hashes.len;
 }
 
-/* tmpfs does not note a write through mmap, so its files have no stamps and must be read. */
+/* Compares a file on tmpfs by reading its content. Its timestamps prove nothing, because tmpfs does
+ * not update them for a write through mmap. */
 static bool is_same_in_memory(struct comparison *c, int folder, const char *path)
 {
 	const int how = O_PATH | O_CLOEXEC | (folder == AT_FDCWD ? 0 : O_NOFOLLOW);
@@ -105,7 +106,8 @@ static bool is_same_file(struct comparison *c, int folder, const char *path)
 	return scan_matches_stamp(&c->next, &st, c->device);
 }
 
-/* Compares the next entry with that file, and moves on. Enters a folder. Follows a link only with
+/* Returns true if the manifest's next entry matches the file at `path` in `folder`, and advances to
+ * the following entry. A matching folder is entered. Follows a link only if `folder` is
  * AT_FDCWD. */
 static bool take_same_entry(struct comparison *c, int folder, const char *path)
 {

@@ -16,7 +16,7 @@
 enum {
 	ENGINE_STORE_MB = 1 << 20,
 	CONTAINERD_CONFIG_MAX = 1 << 20,
-	ABANDON_MS = 10000, /* for the engine to refuse half an archive */
+	ABANDON_MS = 10000, /* how long the engine may take to refuse half an archive */
 	BLOCKS_PART = 4, /* unpacked files fill whole blocks, which adds about a quarter */
 };
 
@@ -27,7 +27,8 @@ static const char *path_on_host(struct job *job, const char *path)
 	return arena_printf(&job->arena, "%s%s", host_root_path(), path);
 }
 
-/* Opens the folder, or else `instead`. A container may have either at its own path. */
+/* Opens the folder `path` of the host. If this process cannot see that folder, as in a container,
+ * it opens `instead`. */
 static struct engine_store_disk open_store_disk(struct job *job, const char *path,
 						const char *instead)
 {
@@ -157,7 +158,8 @@ void engine_store_require_load(const struct engine_store *store, struct image_to
 	require_store_room(store->job, store->archives, archive);
 }
 
-/* Only containerd's store exports without a temporary copy. Podman makes two. */
+/* containerd's store needs no space, because it exports without a temporary copy. Docker's classic
+ * store makes one temporary copy, and Podman makes two. */
 uint64_t engine_store_require_export(const struct engine_store *store, const char *id, int other_fd)
 {
 	uint64_t bytes = 0;
@@ -166,9 +168,9 @@ uint64_t engine_store_require_export(const struct engine_store *store, const cha
 		return 0;
 	const struct json *about = runner_ask(&store->job->runner, "/images/%s/json", id, 0);
 
-	(void)json_to_u64(json_get(about, "Size"), &bytes); /* else the export fails */
-	bytes += store->kind == ENGINE_STORE_PODMAN ? bytes :
-						      bytes / 10; /* Size lacks tar's heads */
+	/* if the image has no size, its export will fail anyway */
+	(void)json_to_u64(json_get(about, "Size"), &bytes);
+	bytes += store->kind == ENGINE_STORE_PODMAN ? bytes : bytes / 10; /* for tar's headers */
 	require_store_room(store->job, store->archives, bytes);
 	return is_same_disk(store->archives.fd, other_fd) ? bytes : 0;
 }

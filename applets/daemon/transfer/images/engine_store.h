@@ -6,20 +6,21 @@
 #include "applets/lib/engine/images/image_export.h"
 #include "applets/lib/engine/own_tags.h"
 
-enum { ENGINE_STORE_IMAGE_MAX_S = 3600 }; /* for one image, as for a pull */
+enum { ENGINE_STORE_IMAGE_MAX_S = 3600 }; /* the time limit for one image, the same as for a pull */
 
 enum engine_store_kind { ENGINE_STORE_CLASSIC, ENGINE_STORE_CONTAINERD, ENGINE_STORE_PODMAN };
 
 struct engine_store_disk {
 	const char *path;
-	int fd; /* -1: this process does not see it */
+	int fd; /* a descriptor of `path`, or -1 if this process cannot see it */
 };
 
 struct engine_store {
 	struct job *job;
 	enum engine_store_kind kind;
-	struct engine_store_disk layers; /* has the unpacked layers */
-	struct engine_store_disk archives; /* has an archive while the engine reads or writes it */
+	struct engine_store_disk layers; /* the disk with the unpacked layers */
+	/* the disk that holds an archive while the engine reads or writes it */
+	struct engine_store_disk archives;
 	int lock_fd; /* private */
 };
 
@@ -44,7 +45,8 @@ const struct json *engine_store_inspect(struct job *job, const char *id);
 [[nodiscard]] int engine_store_export(struct job *job, const char *id,
 				      int (*take)(void *context, struct slice bytes), void *context,
 				      struct errmsg *msg);
-/* Reads that export into x, which is initialized. 0, or an error with msg. */
+/* Exports the image, and reads the export into x, which must be initialized. Returns 0, or an error
+ * with msg. */
 [[nodiscard]] int engine_store_describe(struct job *job, const char *id, struct image_export *x,
 					struct image_offer *out, struct errmsg *msg);
 /* Loads an archive. give: as `upload` in io/api_client.h. Returns the engine's error, or NULL. */
@@ -52,11 +54,13 @@ const struct json *engine_store_inspect(struct job *job, const char *id);
 					    int (*give)(void *context, struct buf *out,
 							struct errmsg *msg),
 					    void *context);
-/* For a job that fails during engine_store_load: ends the archive there. The engine then removes
- * what it has stored. After a broken connection, containerd's store would keep that for a day. */
+/* Ends the archive early, for a job that fails during engine_store_load. The engine then removes
+ * the part that it has received. If the connection just broke, containerd's store would keep that
+ * part for a day. */
 void engine_store_abandon(struct job *job);
 
-/* Returns our tag of that kind, or NULL if the id is invalid. */
+/* Returns the name of swarmbox's own tag of this kind for the image id, or NULL if the id is
+ * invalid. */
 const char *engine_store_name(struct job *job, enum own_tag_kind kind, const char *id);
 /* Returns the engine's id of the image that has our tag of that kind, or the id itself; or NULL. */
 const char *engine_store_find(struct job *job, enum own_tag_kind kind, const char *id);

@@ -1,4 +1,4 @@
-/* Implements measure.h. Containers change their files during a walk. */
+/* Implements measure.h. Containers may change their files while a folder is being measured. */
 #include "applets/daemon/transfer/job/measure.h"
 #include <errno.h>
 #include <string.h>
@@ -35,7 +35,8 @@ struct measured {
 	uint64_t bytes;
 };
 
-/* A size is an estimate, so it may lack what cannot be read below the top. */
+/* Adds one file or folder to the measured size. The size is an estimate, so an unreadable subfolder
+ * is left out; an unreadable top folder ends the walk. */
 static int add_entry_bytes(void *context, const struct dir_entry *e)
 {
 	const struct stat *st = &e->st;

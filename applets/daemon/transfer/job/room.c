@@ -11,8 +11,9 @@ enum {
 	MB = 1 << 20,
 	RESERVE_PART = 20,
 	RESERVE_MAX = 256 * MB,
-	/* The log grows to about this size between two snapshots, but is no reason to leave more
-	 * than a quarter of a disk. A log of any size may begin a segment and prepare the next. */
+	/* The Raft log grows to about LOG_BYTES between two snapshots. Room is left for the rest of
+	 * that growth, and for at least LOG_GROWTH_MIN, because a log of any size may begin a
+	 * segment and prepare the next. That room never exceeds a quarter of the disk. */
 	LOG_BYTES = 5 * WAL_SEGMENT_BYTES,
 	LOG_PART = 4,
 	LOG_GROWTH_MIN = 2 * WAL_SEGMENT_BYTES,

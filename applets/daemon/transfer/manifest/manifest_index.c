@@ -6,7 +6,8 @@
 
 enum { AGES = 65, FIRST_NODES = 256 };
 
-/* The entries of two volumes may have the same inode numbers. */
+/* Returns the hash key for an inode. It includes the volume, because two volumes may have the same
+ * inode numbers. */
 static uint64_t key_of_inode(uint32_t volume, uint64_t inode)
 {
 	return inode ^ (uint64_t)volume << 40;

@@ -6,7 +6,7 @@
 #include "applets/daemon/transfer/manifest/manifest.h"
 
 struct manifest_index_node {
-	uint32_t offset; /* of the entry in the manifest */
+	uint32_t offset; /* the entry's byte offset in the manifest */
 	uint32_t end; /* the number of the first entry after this one and all entries below it */
 	uint8_t is_chosen; /* see manifest_index_choose */
 };
@@ -14,7 +14,7 @@ struct manifest_index_node {
 struct manifest_index {
 	struct slice manifest; /* callers may read this field and the next two */
 	struct manifest_index_node *nodes; /* one for each entry, and one for the manifest's end */
-	uint32_t count; /* of entries */
+	uint32_t count; /* the number of entries */
 	struct hash_index inodes; /* private */
 };
 
@@ -26,7 +26,7 @@ void manifest_index_done(struct manifest_index *entries);
 struct manifest_entry manifest_index_entry(const struct manifest_index *entries, uint32_t number);
 /* Returns the bytes of an entry, and of all entries below it. */
 struct slice manifest_index_tree(const struct manifest_index *entries, uint32_t number);
-/* Returns the number of that volume's own entry, or HASH_INDEX_NONE. */
+/* Returns the number of the top entry of the volume `name`, or HASH_INDEX_NONE. */
 uint32_t manifest_index_volume(const struct manifest_index *entries, const char *name);
 /* Returns the number of the volume's first entry with that inode, and that entry; or
  * HASH_INDEX_NONE. `volume` is a result of manifest_index_volume. */

@@ -24,7 +24,8 @@ struct tree_level {
 
 struct mirror {
 	struct blocks *blocks;
-	struct manifest_index old; /* is_chosen: the entry stays */
+	/* the folder's previous manifest; is_chosen marks the entries that are kept */
+	struct manifest_index old;
 	uint32_t volume;
 	int pool; /* see staging_pool */
 	struct tree_level levels[MANIFEST_DEPTH_MAX + 1];
@@ -74,7 +75,7 @@ static bool may_update_in_place(const struct manifest_entry *old, const struct m
 {
 	if ((old->numbers[ENTRY_MODE] ^ e->numbers[ENTRY_MODE]) & S_IFMT)
 		return false;
-	/* set_metadata removes no attribute. */
+	/* set_metadata cannot remove an extended attribute, so the attributes must be equal. */
 	if (!slice_equal(old->attributes, e->attributes))
 		return false;
 	/* A symbolic link cannot get another target. */
@@ -121,7 +122,8 @@ static void remove_outdated(struct mirror *mirror, struct manifest_reader r)
 
 /* ---- content ---- */
 
-/* Leaves holes for new blocks of zeros. */
+/* Writes the blocks of the current file that differ from its old content. New blocks of zeros are
+ * left as holes. */
 static void write_tree_file(struct mirror *mirror, const struct tree_level *l)
 {
 	const struct slice hashes = l->entry.data, old = l->old.data;
@@ -155,7 +157,8 @@ static void write_tree_file(struct mirror *mirror, const struct tree_level *l)
 	close(fd);
 }
 
-/* Returns true if the entry has become a further name of a file. */
+/* If the entry is another name of a file that was written earlier, makes it a hard link and returns
+ * true. */
 static bool link_tree_file(struct mirror *mirror, const struct tree_level *l)
 {
 	uint8_t key[SHA256_LEN];
@@ -177,7 +180,8 @@ static bool link_tree_file(struct mirror *mirror, const struct tree_level *l)
 
 void mirror_create_node(const char *path, const struct manifest_entry *e)
 {
-	char target[PATH_MAX + 1]; /* the kernel refuses a text of that length */
+	/* One byte too long for the kernel, so that a truncated target is refused. */
+	char target[PATH_MAX + 1];
 
 	if (S_ISDIR(e->numbers[ENTRY_MODE])) {
 		job_check(mkdir(path, 0700), path);
@@ -210,8 +214,8 @@ static void create_tree_entry(struct mirror *mirror, const struct tree_level *l)
 
 /* ---- metadata ---- */
 
-/* Sets a file's capabilities. A failure is only a warning, because the data matters more, and the
- * service unit of the commit 7f8de1ea lacks the right to set them. */
+/* Sets a file's capabilities. A failure only returns a warning, because the data matters more, and
+ * because an older swarmbox.service (commit 7f8de1ea) does not grant CAP_SETFCAP. */
 static const char *set_capability(struct job *job, const char *path, struct slice value)
 {
 	static const char *warning; /* only the first, or the arena would grow with each file */
@@ -237,7 +241,8 @@ void mirror_set_owner(struct job *job, const char *path, uint32_t uid, uint32_t 
 	job_check(lchown(path, uid, gid), path);
 }
 
-/* Attributes follow the owner, because chown removes capabilities. */
+/* Sets the file's owner, extended attributes, mode and time. The attributes are set after the
+ * owner, because chown removes capabilities. */
 static const char *apply_metadata(struct job *job, const char *path, const struct manifest_entry *e,
 				  bool maps_ids)
 {
@@ -253,7 +258,8 @@ static const char *apply_metadata(struct job *job, const char *path, const struc
 	else
 		job_check(lchown(path, (uid_t)n[ENTRY_UID], (gid_t)n[ENTRY_GID]), path);
 	while (manifest_cut_string(&rest, &name) && manifest_cut_string(&rest, &value)) {
-		char text[NAME_MAX + 2] = ""; /* the kernel refuses a text of that length */
+		/* One byte too long for the kernel, so that a truncated name is refused. */
+		char text[NAME_MAX + 2] = "";
 
 		memcpy(text, name.data, name.len <= NAME_MAX ? name.len : NAME_MAX + 1);
 		if (maps_ids && value.len && value.len <= sizeof(mapped)) {
@@ -277,7 +283,8 @@ const char *mirror_set_metadata(struct job *job, const char *path, const struct 
 	return apply_metadata(job, path, e, true);
 }
 
-/* A backup's staging copy has the manifest's ids. */
+/* Sets the current entry's metadata. In a backup's staging copy (pool >= 0), the owner keeps the
+ * ids from the manifest; elsewhere the ids are mapped for this host. */
 static void set_metadata(struct mirror *mirror, const struct tree_level *l)
 {
 	const char *warning =
@@ -286,10 +293,10 @@ static void set_metadata(struct mirror *mirror, const struct tree_level *l)
 	mirror->warning = mirror->warning ? mirror->warning : warning;
 }
 
-/* Returns true if the entry needs no writing. An entry with attributes is written again, so that
- * the last job reports any warning. In a staging copy that would make restic read the file again,
- * so the stamp decides there: only a stamp proves that staging_pool_file has not touched the
- * file. */
+/* Returns true if the entry needs no writing. An entry with extended attributes is always written
+ * again, so that the last job reports any warning about them. In a backup's staging copy, that
+ * would make restic read the file again. So there the entry's stamp (its recorded ctime) decides:
+ * only a stamp proves that staging_pool_file has not touched the file. */
 static bool is_entry_unchanged(const struct mirror *mirror, const struct tree_level *l)
 {
 	const uint64_t stamp = l->entry.numbers[ENTRY_STAMP];
@@ -341,7 +348,8 @@ static void write_tree_entries(struct mirror *mirror, struct manifest_reader r)
 	}
 	while (open_count)
 		finish_tree_folder(mirror, &mirror->levels[--open_count]);
-	manifest_index_done(&mirror->old); /* or the sync would write its memory to the disk */
+	/* Free the index first, or syncfs would also write its file-backed memory to the disk. */
+	manifest_index_done(&mirror->old);
 	append_map_done(&mirror->links);
 	if (fd < 0) /* the volume is a single file, and has not changed */
 		fd = job_check(open(mirror->path, O_RDONLY), mirror->path);

@@ -1,7 +1,7 @@
 /* mirror.h - makes a folder equal to one volume of a manifest. I/O; an error ends the job (job.h).
  *
- * A forged manifest cannot write outside the folder: each entry is created exclusively, or is known
- * to have been, in a folder that only jobs have written to.
+ * A forged manifest cannot write outside the folder. Only jobs have written to the folder, and each
+ * entry is created exclusively: either now, or by the earlier job that wrote the folder.
  */
 #ifndef SB_APPLETS_TRANSFER_MIRROR_H
 #define SB_APPLETS_TRANSFER_MIRROR_H

@@ -37,7 +37,8 @@ void precopy_note_move(struct job *job)
 	(void)mkdir(name, 0700); /* it may exist */
 }
 
-/* Locks the folder. Returns -1 if it is missing, or another user's, as beside a link's target. */
+/* Opens and locks the folder. Returns -1 if it is missing, belongs to another user, or is open to
+ * other users. That can happen if the volume is a link into a user's folder. */
 static int open_precopy_folder(const char *path)
 {
 	int fd = open(path, O_RDONLY | O_DIRECTORY | O_NOFOLLOW);
@@ -49,7 +50,7 @@ static int open_precopy_folder(const char *path)
 		close(fd);
 		return -1;
 	}
-	(void)flock(fd, LOCK_EX); /* NFS may refuse */
+	(void)flock(fd, LOCK_EX); /* the error is ignored, because NFS may refuse locks */
 	return fd;
 }
 
@@ -103,15 +104,19 @@ static void prepare_volume(struct job_volumes *volumes, struct blocks *blocks, c
 		return;
 	const char *folder = precopy_folder(volumes, root);
 
-	(void)marks_fresh(volumes, root); /* fail now, not after the tasks have stopped */
+	/* if the disk is missing, fail now, before the tasks stop */
+	(void)marks_fresh(volumes, root);
 	if (access(folder, F_OK) < 0)
 		job_check(mkdir(folder, 0700), folder);
 	int fd = open_precopy_folder(folder);
 
 	if (fd < 0)
 		job_fail(ERR_IO, "%s is in the way: remove it", folder);
-	selinux_copy(root, folder); /* so the stopped tasks need not wait for each file's label */
-	(void)update_precopy_tree(blocks, fd, folder, from); /* precopy_finish warns again */
+	/* Label the folder now, so that its files inherit the label, and need none while the tasks
+	 * are stopped. */
+	selinux_copy(root, folder);
+	/* precopy_finish repeats any warning */
+	(void)update_precopy_tree(blocks, fd, folder, from);
 	room_require(volumes->job, fd, draft.manifest.len);
 	manifest_file_write(fd, STORED_COPY, draft.manifest);
 	volumes->job->unfinished = NULL;
@@ -147,7 +152,7 @@ static void create_moving_volumes(struct job_volumes *volumes, struct slice draf
 	for (uint32_t i = 0; i < x->volumes.count; i++) {
 		const char *root = volumes->items[i].root;
 
-		if (root) /* the link may exist */
+		if (root) /* symlink's error is ignored, because the link may already exist */
 			(void)!symlink(
 				precopy_folder(volumes, root),
 				arena_printf(a, "../%s", name_precopy_link(volumes->job, i)));
@@ -162,7 +167,7 @@ void precopy_unpack(struct job_volumes *volumes, struct blocks *blocks)
 
 	precopy_note_move(job);
 	blocks_enter(blocks);
-	blocks_open_draft(blocks); /* copies go on meanwhile */
+	blocks_open_draft(blocks); /* unlike blocks_open, this lets other jobs add copies */
 	const struct manifest_file draft = manifest_file_read(job, STORED_DRAFT);
 	struct manifest_reader r = blocks_reader(draft.manifest);
 

@@ -13,19 +13,20 @@ struct blocks;
 struct job;
 struct job_volumes;
 
-/* Creates the folder DATA/copies/move.SLOT, which tells the daemon that this move may leave files
- * for precopy_sweep. The working directory is DATA/copies. */
+/* Creates the folder DATA/copies/move.SLOT, where SLOT is the name of the transfer's staging
+ * folder. It tells the daemon that this move may leave files for precopy_sweep. The working
+ * directory must be DATA/copies. */
 void precopy_note_move(struct job *job);
 /* Returns the folder in which a move prepares the content of a volume's root. */
 const char *precopy_folder(struct job_volumes *volumes, const char *root);
-/* Returns true if a move has such a folder for the order's volume with this index. The working
- * directory is DATA/copies. */
+/* Returns true if a move has a precopy_folder for the transfer's volume with this index. The
+ * working directory must be DATA/copies. */
 bool precopy_has_begun(struct job *job, uint32_t index);
 /* Carries out a TRANSFER_RESTORE with is_precopy: unpacks the files that were sent while the tasks
  * ran into each volume's precopy_folder. */
 void precopy_unpack(struct job_volumes *volumes, struct blocks *blocks);
-/* Fills the folder of marks_fresh, starting from the precopy_folder if that exists. Returns a
- * warning, or NULL. */
+/* Writes the final copy into the folder for the volume's new content (marks_fresh). If the
+ * precopy_folder exists, it starts from those files. Returns a warning, or NULL. */
 const char *precopy_finish(struct job_volumes *volumes, struct blocks *blocks, const char *root,
 			   struct manifest_reader from);
 /* Removes what a move has unpacked, unless a job has locked slot_folder, the move's block store.

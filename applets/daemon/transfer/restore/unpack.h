@@ -14,13 +14,14 @@ struct blocks;
 struct job_volumes;
 struct manifest_entry;
 
-/* Returns 1 if the engine has lost a volume that has been copied. manifest: this node's last. */
+/* Returns 1 if a volume must be unpacked from its copy, because the engine has lost it. `manifest`
+ * is that of this node's last copy. */
 int unpack_is_needed(struct job_volumes *volumes, struct slice manifest);
 /* Records in the transfer's staging folder, the working directory, that the later restore must keep
  * the volume's content and only update its version counters. */
 void unpack_stage_keeping(void);
-/* Carries out TRANSFER_RESTORE: replaces the order's one volume by the last whole copy.
- * manifest: from blocks_open. */
+/* Carries out TRANSFER_RESTORE: replaces the content of the transfer's single volume by the last
+ * complete copy. `manifest` is the result of blocks_open. */
 void unpack_volumes(struct job_volumes *volumes, struct blocks *blocks, struct slice manifest);
 
 /* These two functions and unpack_replace are steps of unpack_volumes, for content from another

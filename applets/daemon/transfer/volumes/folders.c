@@ -1,7 +1,8 @@
 /* Implements folders.h.
  *
- * Easy to get wrong: only new content creates a folder. A node in a container may not see the
- * host's, and an empty one of its own would pass for the data. */
+ * Easy to get wrong: a folder is created only when it receives new content. A node in a container
+ * may not see the host's folder. If it created an empty folder of its own, that would be mistaken
+ * for the data. */
 #include "applets/daemon/transfer/volumes/folders.h"
 #include <errno.h>
 #include <fcntl.h>
@@ -62,7 +63,7 @@ static int write_folder_record(struct job_volumes *volumes, const char *name, co
 
 	if (fd < 0)
 		return -1;
-	(void)flock(fd, LOCK_EX); /* NFS may refuse */
+	(void)flock(fd, LOCK_EX); /* the error is ignored, because NFS may refuse locks */
 	int err = file_write(path_in_record(volumes, name, "name"), slice_of(name), 0600,
 			     FILE_DURABLE, &ignored);
 
@@ -77,9 +78,9 @@ bool folders_is_hidden(const char *path)
 	return host_root_check(path, NULL) == ERR_UNSUPPORTED;
 }
 
-/* Describes a folder that the node's container cannot see. The managers would treat a folder as
- * lost if the node stopped reporting it. So it is described by its stored version counters alone,
- * or without them by the folder as seen through the host's root. */
+/* Describes a folder that the node's container cannot see, because the managers would treat the
+ * folder as lost if the node stopped reporting it. The description uses the folder's stored version
+ * counters. If it has none, it uses the identity of the folder as seen through the host's root. */
 static struct job_volume find_hidden_folder(struct job_volumes *volumes, const char *name,
 					    struct job_volume v)
 {
@@ -128,7 +129,8 @@ struct job_volume folders_find(struct job_volumes *volumes, const char *name)
 		return find_hidden_folder(volumes, name, v);
 	if (lstat(place, &st) < 0 &&
 	    (persistent_is_tie(name) || is_expected || stat(name, &st) == 0))
-		(void)write_folder_record(volumes, name, place); /* another job may be faster */
+		/* may fail if another job is writing the same record */
+		(void)write_folder_record(volumes, name, place);
 	marks_follow_link(volumes, place);
 	v.generation = marks_read(volumes, place);
 	const struct container_mount *cover = container_mounts_find(volumes->job, AT_FDCWD, place);
@@ -268,8 +270,8 @@ bool folders_has_lost_disk(struct job_volumes *volumes, const char *path)
 	       folders_find_files(volumes, name) == TIE_UNMOUNTED;
 }
 
-/* A path on a disk in memory is exempt: each boot empties that disk, and nothing can bring the
- * files back. */
+/* A missing path on tmpfs is accepted, because each boot empties that file system, and nothing can
+ * bring the files back. */
 void folders_require_path(struct job_volumes *volumes, const char *name)
 {
 	const char *path = persistent_path(name), *above = path;
@@ -351,7 +353,8 @@ static int has_just_changed(void *quiet_ns, const struct dir_entry *e)
 	       e->st.st_ctim.tv_sec * SECOND_NS + e->st.st_ctim.tv_nsec > *(int64_t *)quiet_ns;
 }
 
-/* Returns true if the managers know another folder on this disk. */
+/* Returns true if the folder differs from what the managers know under this name, although it is
+ * on the same disk. Only the user can then have replaced it. */
 static bool is_replaced_folder(struct job_volumes *volumes, const char *name,
 			       const struct job_volume *v)
 {
@@ -438,7 +441,8 @@ void folders_forget(struct job_volumes *volumes, const char *name)
 	job_remove_tree(path_in_record(volumes, name, ""));
 }
 
-/* New content is built beside the folder, so the folder above must be the host's, too. */
+/* Also checks the parent folder, because new content is built beside the folder. So the parent must
+ * be the host's own folder, too. */
 const char *folders_check_target(struct job_volumes *volumes, const char *path)
 {
 	struct job *job = volumes->job;
@@ -453,7 +457,7 @@ const char *folders_find_fixture(struct job_volumes *volumes, const char *path)
 	struct arena *a = &volumes->job->arena;
 	const char *own = file_resolve(a, path);
 	struct stat st;
-	/* The folder in which the next content is built. */
+	/* Find the folder in which a replacement for this content would be built. */
 	const char *above =
 		fixed_folder_is(volumes->job, own) ? own : path_clean(a, own, SLICE(".."));
 

@@ -30,7 +30,7 @@
 
 struct session_holding;
 
-/* Comes first in each job. */
+/* Prepares `volumes` for the other functions. Each job must call it first. */
 void folders_begin(struct job_volumes *volumes);
 /* Returns the path DATA/folders/ID/_data, the link that stands for a user's folder (`place` in
  * job_volumes.h). It may not exist yet. */
@@ -40,8 +40,9 @@ bool folders_is_hidden(const char *path);
 /* Returns the names of the users' folders that this node has seen or that the managers' order asks
  * for. */
 struct strings folders_names(struct job_volumes *volumes);
-/* A folder that is hidden from the node's container is `unseen`, and has no root. It exists only if
- * the node has seen it before. */
+/* Describes the user's folder `name` as a volume. If the node's container cannot see the folder,
+ * the result has `unseen` set and no root, and counts as existing only if the node has seen the
+ * folder before. */
 struct job_volume folders_find(struct job_volumes *volumes, const char *name);
 /* As job_check_path, for a folder or file that the job will replace. */
 const char *folders_check_target(struct job_volumes *volumes, const char *path);

@@ -14,9 +14,11 @@ static enum content_state find_state(struct job_volumes *volumes, const char *na
 
 	if (is_users && lstat(arena_printf(&volumes->job->arena, "%s/.git", path), &st) == 0)
 		return CONTENT_CHECKOUT;
-	if (stat(path, &st) == 0 && S_ISREG(st.st_mode)) /* it may belong to a checkout */
+	/* a single file may belong to a git checkout */
+	if (stat(path, &st) == 0 && S_ISREG(st.st_mode))
 		return CONTENT_UNKNOWN;
-	/* A filesystem without birth times, such as NFS, may even show the live data. */
+	/* On a file system without birth times, such as NFS, the path may even lead to the data
+	 * that is in use, so its state is unknown. */
 	if (!past.generation || (is_users && !dir_birth(path)))
 		return CONTENT_UNKNOWN;
 	if (!past.marked_at || measure_is_newer(path, past.marked_at))

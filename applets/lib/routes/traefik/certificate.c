@@ -48,7 +48,7 @@ static int write_acme_settings(const struct traefik_certificate *c, const struct
 	 * them. */
 	int err = traefik_acme_add(c->shared->acme, !c->own_dns, text, msg);
 
-	if (err == 0 && c->own_dns) /* it overrides the line above */
+	if (err == 0 && c->own_dns) /* the router's own DNS provider overrides the swarm's */
 		err = route_add(text, SLICE("acme-dns"), slice_of(c->own_dns), msg);
 	if (err == 0 && c->own_domain)
 		err = route_add(text, SLICE("acme-domain"), slice_of(c->own_domain), msg);
@@ -60,7 +60,7 @@ static int write_acme_settings(const struct traefik_certificate *c, const struct
 /* The certificate sources that the labels and the swarm's settings offer a router. */
 struct certificate_sources {
 	const char *secret; /* a secret with a certificate, or NULL */
-	bool asks_for_acme; /* by a resolver, or by the default certificate */
+	bool asks_for_acme; /* a resolver or the swarm's default certificate asks for ACME */
 	bool has_dns; /* a DNS provider, which can prove wildcards */
 	struct strings domains; /* the names in tls.domains */
 };
@@ -83,7 +83,7 @@ static bool must_order(const struct traefik_certificate *c, const struct certifi
 	/* Without a DNS provider, lb can prove only the rule's hosts, and no wildcard. */
 	if (!c->hosts->count || has_wildcard_name(c->hosts))
 		return false;
-	/* The default secret then stands in for a wildcard of tls.domains. */
+	/* If tls.domains has a wildcard and a secret has a certificate, use the secret instead. */
 	return !s->secret || !has_wildcard_name(&s->domains);
 }
 

@@ -18,7 +18,7 @@
 
 struct traefik_certificate {
 	const struct traefik_shared *shared;
-	const struct labels *options; /* of the router */
+	const struct labels *options; /* the router's options */
 	const struct strings *hosts;
 	int has_resolver;
 	const char *own, *own_dns, *own_domain; /* swarmbox's labels for the router, or NULL */

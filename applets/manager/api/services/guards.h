@@ -16,7 +16,8 @@
 
 struct claims;
 
-/* Returns 0, or -1 after replying with an error. stored: NULL for a new service. */
+/* Checks the access rules of a service's new spec. Returns 0, or -1 after replying with an error.
+ * `stored` is NULL for a new service. */
 [[nodiscard]] int guards_check(struct call *c, const struct service *stored,
 			       const struct service_spec *spec);
 /* Checks that a deploy leaves no route of any service newly without a restriction. Returns 0, or -1

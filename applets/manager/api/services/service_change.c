@@ -99,8 +99,8 @@ static void put_unchanged(struct call *c, const struct service *before, struct s
 						 keeps_update(c, before, service) ?
 					 before->update_status :
 					 NULL;
-	/* With a new flag (deploy_routes.h), the same spec may need tasks in the ingress
-	 * network. */
+	/* If the service has newly come to need the ingress network, or no longer needs it
+	 * (deploy_routes.h), its tasks must be replaced although the spec is the same. */
 	if (labelled_needs_ingress(service) != labelled_needs_ingress(before)) {
 		service->spec_version = 0;
 		service->update_status = NULL;

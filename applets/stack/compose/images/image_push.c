@@ -6,7 +6,8 @@
 #include "applets/lib/engine/images/image.h"
 #include "applets/lib/engine/images/image_export.h"
 
-enum { OFFER_TIMEOUT_MS = 3600000 }; /* the manager may have to export an image */
+/* long, because the manager may have to export an image before it answers */
+enum { OFFER_TIMEOUT_MS = 3600000 };
 
 struct image_push {
 	struct cli *cli;
@@ -20,7 +21,7 @@ struct image_push {
 	int is_saving; /* `docker save` runs */
 	/* the last output of `docker save`; the engine's answer to a load */
 	struct buf saved, answer;
-	struct slice unread; /* in `saved` */
+	struct slice unread; /* the part of `saved` that is not processed yet */
 };
 
 /* ---- an image that needs no export ---- */

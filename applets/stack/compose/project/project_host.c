@@ -36,7 +36,8 @@ int project_find_host(struct cli *cli, struct host *host, struct errmsg *msg)
 	const struct json *ours = json_get(info, "Swarmbox");
 	const struct json *cluster = json_get(json_get(info, "Swarm"), "Cluster");
 
-	(void)json_to_u64(json_get(cluster, "SubnetSize"), &host->subnet_bits); /* or unknown */
+	/* stays unchanged if the answer lacks it */
+	(void)json_to_u64(json_get(cluster, "SubnetSize"), &host->subnet_bits);
 	host->network_binding = json_text(cli->arena, ours, "NetworkBinding");
 	host->bridge_binding = json_text(cli->arena, ours, "BridgeBinding");
 	buf_init(&name, ERRMSG_MAX);

@@ -82,7 +82,8 @@ static void shorten_limits(struct arena *a, struct tree *keys)
 /* Returns the keys of a container. Settings that no key can express go under an "x-" key. */
 static struct tree *describe_container(struct arena *a, struct tree *file, struct task_spec task)
 {
-	static const char name[] = "a step"; /* not a valid service name */
+	/* a placeholder that no real service can have as its name */
+	static const char name[] = "a step";
 	struct json_writer w;
 	struct errmsg why;
 	struct buf text;

@@ -5,7 +5,8 @@
 #include "applets/lib/model/hooks.h"
 
 struct written_step {
-	/* its volumes, secrets and configs have their keys from the file */
+	/* the step's service; its volumes, secrets and configs are named by their keys in the
+	 * compose file */
 	const struct task_spec *service;
 	const struct hook *hook;
 	uint32_t index;

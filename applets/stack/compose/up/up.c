@@ -282,7 +282,7 @@ static int complete_specs(struct up *u)
 		return err;
 	if (up_starts_containers(u) && check_awaited_services(u) < 0)
 		return ERR_INVALID;
-	if (u->one_off) /* it has its image now, and `run` deploys it later */
+	if (u->one_off) /* the service of `run` has its image now, and is deployed later */
 		u->one_off->is_chosen = 0;
 	anonymous_volumes_name(p, &u->host, u->containers, u->o.renews_volumes > 0);
 	if (hostnames_inherit(p, u->containers, &u->msg) < 0)

@@ -29,7 +29,8 @@ struct up {
 	int is_first; /* the swarm had no service of the project */
 	int has_busy_port;
 	int has_board; /* one line for each service replaces the usual progress */
-	int has_new_route; /* a service that may keep its tasks has a new route */
+	/* a service's route has a new port, which its running tasks may have to serve */
+	int has_new_route;
 	const char *routes; /* as in struct stack_deploy */
 	uint64_t revision; /* the revision that the deploy has made, or 0 */
 	struct list before; /* struct task: the newest ones, before the deploy */

@@ -112,7 +112,8 @@ TEST(reads_and_the_steps_of_an_upgrade_work_at_any_level)
 	CHECK_STR(send_request("POST", "/swarm/update?version=1"), "");
 	CHECK_STR(send_request("POST", "/nodes/n/upgrade"), "");
 	CHECK_STR(send_request("DELETE", "/nodes/n"), "");
-	CHECK_STR(send_request("DELETE", "/services/a"), ""); /* for safe mode */
+	/* allowed, because safe mode needs it */
+	CHECK_STR(send_request("DELETE", "/services/a"), "");
 	CHECK_STR(send_request("POST", "/v1/backup"), "");
 	end_command();
 }
