@@ -599,7 +599,7 @@ void volume_users_end(struct sim *sim)
 			host_start(host, 0);
 		for (struct container *c = host->engine.containers; c; c = c->next) {
 			if (!c->told_us)
-				volume_users_slow_down(sim, c); /* clears the delay: faults are off */
+				volume_users_slow_down(sim, c); /* no delay without faults */
 		}
 	}
 }
