@@ -46,8 +46,8 @@ enum {
 	TCP_URGENT = 18,
 	TCP_PSH = 0x08,
 	TCP_ACK = 0x10,
-	TCP_ONLY_LAST = 0x01 | 0x08, /* FIN, PSH */
-	TCP_ONLY_FIRST = 0x80, /* CWR */
+	TCP_ONLY_LAST = 0x01 | 0x08, /* FIN and PSH: only the last segment keeps these flags */
+	TCP_ONLY_FIRST = 0x80, /* CWR: only the first segment keeps this flag */
 };
 
 struct virtio_header {
@@ -340,7 +340,8 @@ void offload_join_add(struct offload_join *j, const uint8_t *packet, size_t n)
 		memcpy(joined_packet(j) + j->len, packet + j->header_bytes, bytes);
 		j->len += bytes;
 		j->count++;
-		if (note_push(j, packet) || bytes < j->segment_bytes) /* only the last is shorter */
+		/* a shorter segment must be the frame's last */
+		if (note_push(j, packet) || bytes < j->segment_bytes)
 			offload_join_flush(j);
 		return;
 	}

@@ -45,7 +45,8 @@ struct offload_join {
 	int may_join; /* the kernel splits UDP datagrams */
 	int may_join_tcp; /* the kernel also accepts a large TCP packet in VXLAN */
 	size_t len; /* the packet's length in bytes; private from here on */
-	size_t header_bytes, segment_bytes; /* of each joined packet */
+	/* the sizes of the headers and of the data in each packet that is joined */
+	size_t header_bytes, segment_bytes;
 	uint32_t count;
 	uint8_t frame[OFFLOAD_OPTIONS + OFFLOAD_FRAME_MAX];
 };

@@ -147,7 +147,9 @@ static bool has_nonzero_digit(const char *field, size_t size)
 /* Some old programs add the bytes as signed numbers. */
 static bool has_right_checksum(const struct tar_header *h)
 {
-	struct tar_header blank = *h; /* without branches, the compiler adds many bytes at once */
+	/* Blank the checksum field in a copy. The loop then needs no branch, and the compiler can
+	 * add many bytes at once. */
+	struct tar_header blank = *h;
 	const unsigned char *bytes = (const unsigned char *)&blank;
 	int32_t sum = 0, high = 0;
 	int64_t stated;

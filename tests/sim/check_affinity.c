@@ -22,7 +22,9 @@ struct needy {
 	/* another placement filter, such as a device, which may exclude every node */
 	int has_other_filter;
 	int is_wanted, needs_host, needs_network, asks_for_copies;
-	int has_host_key; /* with one replica, the service needs its host */
+	/* the needs label has a line "host", which ties the service to its host if it has one
+	 * replica */
+	int has_host_key;
 	/* the host that it needs, or NULL if it is not held to one, or has not run with its need */
 	const struct host *needed;
 	/* the host that it needed before it got replicas, or NULL */

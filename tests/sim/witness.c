@@ -27,7 +27,9 @@ struct witness {
 	struct buf text;
 	/* The values at the last look, to notice what has ended and restarted since then. */
 	uint64_t sessions[HOSTS], term;
-	unsigned lives[HOSTS], relay_lives[HOSTS]; /* relay_lives: as of the session's start */
+	/* relay_lives: `life` of the manager's host to which each host is connected, when that
+	 * session began */
+	unsigned lives[HOSTS], relay_lives[HOSTS];
 	int64_t clock_ns;
 };
 

@@ -27,7 +27,9 @@ static const int crash_signals[CRASH_SIGNALS] = {
 /* Static, because a signal's handler gets no argument. */
 static struct {
 	char path[CRASHES_PATH_MAX];
-	pid_t pid; /* forked children inherit the handler */
+	/* the daemon's pid, so that crashes of forked children, which inherit the handler, are not
+	 * counted */
+	pid_t pid;
 	struct sigaction former[CRASH_SIGNALS];
 	bool has_crashes;
 	uint64_t unready_ms; /* the time of the last step in which the manager was not ready */

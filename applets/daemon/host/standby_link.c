@@ -65,7 +65,7 @@ int standby_link(const char *api_path, struct errmsg *msg)
 	 * run may have removed it. */
 	if (same_file(api_path, hard_link) || link(hard_link, api_path) == 0)
 		return 0;
-	(void)unlink(hard_link); /* left by a dead socket */
+	(void)unlink(hard_link); /* remove a hard link to an earlier socket, if there is one */
 	if (link(api_path, hard_link) < 0)
 		return errmsg_set(msg, file_code(errno), "%s: %s", hard_link, strerror(errno));
 	return 1;
@@ -78,7 +78,9 @@ int standby_listen_reading(const char *run_dir, struct errmsg *msg)
 	char path[FILE_PATH_MAX + sizeof(DAEMON_READING_SOCKET)];
 
 	(void)snprintf(path, sizeof(path), "%s" DAEMON_READING_SOCKET, run_dir);
-	(void)unlink(path); /* an older version may have inherited it, and never accepts */
+	/* Remove an existing socket: an older version may have inherited its listener, and would
+	 * never accept a connection. */
+	(void)unlink(path);
 	char *slash = strrchr(path, '/');
 
 	*slash = '\0';

@@ -102,7 +102,7 @@ static void interrupt_run(struct loop_timer *t)
 {
 	const struct command_run *r = t->context;
 
-	(void)kill(r->child.pid, SIGINT); /* else it has just ended */
+	(void)kill(r->child.pid, SIGINT); /* fails only if the command has just ended */
 }
 
 /* Returns the words that are not NULL, as a list that ends with NULL. */
@@ -286,8 +286,9 @@ void command_runs_done(struct command_runs *all)
 
 		if (!r)
 			continue;
+		/* Kill and reap the command; its exit status is not needed. */
 		if (kill(r->child.pid, SIGKILL) == 0)
-			(void)waitpid(r->child.pid, NULL, 0); /* its status is known */
+			(void)waitpid(r->child.pid, NULL, 0);
 		loop_child_forget(all->loop, &r->child);
 		free_run(r);
 	}

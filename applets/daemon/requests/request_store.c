@@ -237,7 +237,8 @@ static void sort_spool(const struct request_store *s, struct request_folder *f, 
 
 		if (!series) {
 			series = arena_new(&f->arena, sizeof(*series));
-			buf_init(&series->lines, SIZE_MAX / 2); /* the spool has a limit */
+			/* no limit is needed here, because the spool file has one */
+			buf_init(&series->lines, SIZE_MAX / 2);
 			map_set(all, name, series);
 		}
 		buf_add_slice(&series->lines, r.entry);

@@ -242,8 +242,8 @@ void rights_move_blocks(struct job *job)
 {
 	unsigned rights = SANDBOX_STORE | right_for_owner(".");
 
-	/* Limit the files too, for hosts on which the root directory cannot be changed. A sender
-	 * already has such a limit. */
+	/* Also restrict file access to the working directory, for hosts on which the root directory
+	 * cannot be changed. Only a receiving job needs this: a sender is already restricted. */
 	if (job->order.what->action == TRANSFER_FETCH || job->order.what->action == TRANSFER_STAGE)
 		sandbox_limit_files(&(struct sandbox_folder){ ".", SANDBOX_ALL }, 1);
 	sandbox_enter();

@@ -68,7 +68,8 @@ static int look_up_backend(void *context)
 	return 0;
 }
 
-/* A name keeps its addresses while no DNS server answers. */
+/* Stores the result of a lookup, and schedules the next lookup. A name keeps its old addresses
+ * while no DNS server answers. */
 static void take_looked_up(struct lb_finder *f, int error, uint64_t now_ms)
 {
 	struct lb_router *router = &f->app->lb.router;

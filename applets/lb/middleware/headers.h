@@ -12,7 +12,8 @@ void headers_note_request(struct lb_exchange *x);
 void headers_preflight(struct lb_exchange *x);
 /* Applies request-header. */
 void headers_request(struct lb_exchange *x);
-/* Sets the headers of the backend's own stack, in a pool of several stacks. */
+/* Applies request-header to the request for one backend. If several stacks serve the same route,
+ * uses the settings of that backend's stack. */
 enum lb_reason headers_attempt(struct lb_exchange *x, struct http_message *copy);
 /* Applies CORS, hsts and response-header. */
 void headers_response(struct lb_exchange *x, struct http_message *head);

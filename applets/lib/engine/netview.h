@@ -40,7 +40,7 @@ struct netview {
 
 /* Query parameters that the daemon adds when a client creates or removes a network. They give the
  * leader facts that only the engine on the client's host knows. */
-/* =1: the engine has a network with the new network's name */
+/* =1: the engine already has a network with the name of the new network */
 #define NETVIEW_NAME_TAKEN "localName"
 #define NETVIEW_UNATTACHED "unattached" /* =NODE: no container of that node is in the network */
 #define NETVIEW_REWRITTEN  SLICE("rewritten") /* the type of a body that the daemon has changed */

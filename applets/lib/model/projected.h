@@ -15,14 +15,16 @@
 #include "applets/lib/model/service.h"
 
 #define PROJECTED_PREFIX "/.swarmbox/"
-/* The label on the secret of such a file, if a container mounts the file individually. */
+/* The label on the secret of a file that was sent with its service, if a container mounts the file
+ * individually. */
 #define PROJECTED_LABEL "com.docker.compose.file"
-/* Names in a task's folder: */
+/* The names of the tree of files and of the binds' links, in a task's folder on its node. */
 #define PROJECTED_TREE "tree"
 #define PROJECTED_LINK "bind." /* followed by the entry's number */
 
 enum {
-	PROJECTED_ENTRIES_MAX = 4096, /* of a task; a project sends at most 256 files */
+	/* the most entries of one task; a project sends at most 256 files */
+	PROJECTED_ENTRIES_MAX = 4096,
 };
 
 struct projected_entry {

@@ -36,7 +36,8 @@ static int parse_port_range(const char *text, struct port_range *r)
 static struct strings wanted_group_names(struct machine *m)
 {
 	struct strings names = tree_list(m->arena, m->config, "Driver.SecurityGroupNames");
-	const char *old = driver_text(m, "SecurityGroupName"); /* the first release has only one */
+	/* the first release stored a single group, under this key */
+	const char *old = driver_text(m, "SecurityGroupName");
 
 	if (!names.count) {
 		names = (struct strings){ arena_new(m->arena, sizeof(*names.items)), 1 };

@@ -93,8 +93,8 @@ static struct part_source find_image_source(const struct backup_pass *backups, c
 	/* It is no error if an image that only a rollback needs is gone. */
 	if (is_earlier)
 		return (struct part_source){ 0 };
-	/* Nor is it an error for an image that the swarm has not pushed to the nodes, if no task
-	 * has run it or a registry had it. */
+	/* A missing image is also no error if the swarm has not pushed it to the nodes, and either
+	 * no task has run it or a registry had it. */
 	if (own_tags_kind(slice_of(p->name)) != OWN_TAG_PUSHED && (!t || p->is_needless))
 		return (struct part_source){ 0 };
 	return (struct part_source){ .err = "neither a manager nor its task's node has it" };
@@ -123,7 +123,8 @@ static bool is_saved_already(const struct backup_pass *backups, const struct rep
 		return false;
 	const struct offsite_snapshot *last = repository_newest(r, p->kind, p->name, INT64_MAX);
 
-	/* A snapshot from before `since` may be at another destination. */
+	/* Save the image again if its snapshot is older than plan->since, because that snapshot may
+	 * be at a former backup destination. */
 	if (!last || last->run_at < backups->plan->since)
 		return false;
 	/* After a failure, the snapshot may be damaged. */
@@ -280,7 +281,7 @@ static void note_run(struct backup_pass *backups, struct repository *r)
 							     note_dump(backups, r, c, &run) :
 							     note_volume(backups, r, c, p);
 
-		if (is_first) { /* a run that was cancelled may have left these */
+		if (is_first) { /* reset the fields that a cancelled run may have left set */
 			p->captured_on = NULL;
 			p->asked.count = 0;
 		}
@@ -405,7 +406,8 @@ static enum part_step classify_open_part(const struct backup_pass *backups,
 	 * retries of a failed restore. */
 	if (r->job && !r->restore_err)
 		return PART_LATER;
-	/* A stack that waits for its data has nothing to save. */
+	/* While a failed restore is being retried, the stack still waits for its data, so there is
+	 * nothing to save. */
 	if (restore && r->restore_err)
 		return PART_FAILS_FOR_RESTORE;
 	/* Data from after a restore would be inconsistent with the parts that were read before
@@ -486,9 +488,9 @@ static int64_t find_capture_time(const struct backup_pass *backups, const struct
 
 /* Splits a failed save into smaller jobs. A large or busy database must not keep the job's other
  * volumes from being saved, and an error of those volumes must not be blamed on the database. The
- * same holds for a folder outside the project. So this adds the job's node to `asked` of such
- * volumes and folders, which gives them their own jobs. Returns true if the job mixed them with
- * other data. */
+ * same holds for a folder outside the project. So this adds the job's node to the list `asked` of
+ * each database's volume and each outside folder, which gives them separate jobs. Returns true if
+ * the failed job mixed them with other data. */
 static bool set_groups_apart(struct backup_pass *backups, struct repository *r)
 {
 	const struct restic_part *parts = r->job->order.parts.items;
@@ -555,7 +557,7 @@ enum save_result {
 	SAVE_UNMOUNTED, /* the folder or its disk is absent; only this part fails */
 	SAVE_NOT_ON_NODE, /* another node is asked for the image */
 	SAVE_FAILED,
-	SAVE_READ_LIVE, /* it is saved, but no label has accepted a live read */
+	SAVE_READ_LIVE, /* the part is saved, but was read while in use, and no label allows that */
 	SAVE_NEEDLESS, /* a registry has the image */
 	SAVE_DONE,
 };

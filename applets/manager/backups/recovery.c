@@ -155,7 +155,8 @@ static bool is_to_return(const struct rewriting *w, const struct repository *r,
 {
 	if (c->omission || strcmp(c->repository, r->name) != 0)
 		return false;
-	/* A registry has the image, or the volume had no data yet. */
+	/* Skip a part that needed no backup: an image that a registry has, or a volume that had no
+	 * data yet. */
 	if (coverage_standing(w->state, c).is_needless)
 		return false;
 	return c->part.kind != RESTIC_DUMP || find_load_command(c->service);
@@ -237,7 +238,9 @@ static void request_all_parts(struct rewriting *w, struct repository *r, const s
 		if (!last || !is_to_return(w, r, c))
 			continue;
 		repository_request(&w->arena, r, &c->part, last);
-		if (c->part.kind == RESTIC_DUMP) /* the volumes sort first */
+		/* volumes sort before dumps, so the database's volumes have their restore requests
+		 * by now */
+		if (c->part.kind == RESTIC_DUMP)
 			choose_database_way(w, r, c->service,
 					    last->run_at > at_ns ? INT64_MAX : at_ns);
 	}

@@ -54,7 +54,8 @@ bool restore_destination_is_unused_root(const struct restore_planner *x,
 
 	if (coverage_services(x->arena, x->state, x->target).count)
 		return !c || !c->service;
-	/* For a removed stack, the run's services decide, if the run has recorded their mounts. */
+	/* The stack has no services now, so use the mounts that the backup run has recorded. If the
+	 * part's users are unknown, assume that it was mounted. */
 	const bool knows_users = x->run->mounts.count || (v && v->writers.count);
 
 	return knows_users && !swaps_has_volume(&x->run->mounts, part->name);

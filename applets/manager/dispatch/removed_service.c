@@ -41,7 +41,7 @@ void removed_service_fill(struct arena *a, const struct state *s, const char *la
 	map->node_count = last.node_count;
 	map->networks = last.networks;
 	for (uint32_t i = 0; i < last.network_count; i++) {
-		/* the record's only service */
+		/* A service's record lists only that service in each network. */
 		struct netmap_service *service = last.networks[i].services;
 
 		keep_ending_tasks(s, map->id, service);

@@ -41,7 +41,8 @@ void down_history_keep(const struct api_context *context, const struct revision 
 	struct revision kept = *last;
 
 	kept.one_offs = rollout_status_close(context, last).one_offs;
-	/* An automatic rollback would start the project again. */
+	/* Turn automatic rollback off for a project that is down, because a rollback would start it
+	 * again. */
 	if (is_down) {
 		kept.rolls_back = 0;
 		kept.secret_contents =

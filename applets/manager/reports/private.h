@@ -19,8 +19,9 @@ static inline int is_too_long(const struct table *table, const void *news, size_
 	return failed;
 }
 
-/* Each part notes what agents report, writes it into the pass's transaction, and forgets it once
- * the state has it. The functions that end in _note return the same codes as reports_report. */
+/* Each group of functions below handles one kind of report from the nodes. It notes a report
+ * (_note), writes it into the leader's transaction (_write), and forgets it once the state has it
+ * (_settle). The _note functions return the same codes as reports_report. */
 
 [[nodiscard]] int task_statuses_note(struct reports *t, const struct state *s, const char *node_id,
 				     const struct list *statuses);

@@ -21,7 +21,8 @@ const char *stack_images_find_login(struct arena *a, const struct state *state, 
  */
 [[nodiscard]] int stack_images_choose(struct arena *a, const struct state *state, const char *stack,
 				      struct slice query, struct labels *out, struct errmsg *msg);
-/* POST /swarm/stacks/STACK/images with these parameters: one deploy, answered like a batch. With
- * ?skip-failed it refuses the images of a stored revision that has failed. */
+/* POST /swarm/stacks/STACK/images, with the parameters of stack_images_choose: changes the images
+ * in one deploy, and answers like a batch of service updates. With ?skip-failed, it refuses the
+ * images of a stored revision that has failed. */
 [[nodiscard]] enum api_outcome stack_images_set(struct call *c);
 #endif

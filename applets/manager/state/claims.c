@@ -15,8 +15,9 @@
 
 /* stored instead of a deploy's number while a lost name waits for a deploy */
 #define WAITING UINT64_MAX
-#define NO_HOST "port " /* begins the names of a route without a host */
-#define PATTERN "host " /* begins a condition on the host, which is a name, too */
+#define NO_HOST "port " /* begins the claimed name of a route without a host */
+/* begins the claimed name of a route that has a pattern instead of a host */
+#define PATTERN "host "
 
 /* One route's claim to one name: a host, a host pattern, or a port and path. */
 struct claim {
@@ -338,10 +339,10 @@ static void replace_route(struct lb_route **route, const char *text)
 
 /* What becomes of one service's claims to one host or port. */
 enum claims_outcome {
-	NAME_KEPT, /* alone, or beside another stack */
-	NAME_TAKEN_OVER, /* by this deploy, from a stack that has left it */
+	NAME_KEPT, /* the service keeps the name, alone or shared with another stack */
+	NAME_TAKEN_OVER, /* this deploy gets the name, which another stack has stopped using */
 	NAME_LOST_TO_OWNER,
-	NAME_LOST_UNTIL_DEPLOY, /* the owner has left it, but may come back */
+	NAME_LOST_UNTIL_DEPLOY, /* the owning stack has stopped using the name, but may come back */
 };
 
 /* Classifies a claim with which no earlier claim competes. */
@@ -651,7 +652,8 @@ static void finish_claimant(const struct settling *x, struct claims *all, struct
 	}
 	by->asked = by->routes.texts;
 	by->routes.texts = texts;
-	if (by->routes.router_guard) /* it is the key of a label */
+	/* copy it, because it points to a label's key in the state, which the result outlives */
+	if (by->routes.router_guard)
 		by->routes.router_guard = arena_str(x->arena, slice_of(by->routes.router_guard));
 }
 

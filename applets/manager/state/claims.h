@@ -49,7 +49,9 @@ struct claimant {
 	struct claims_finding *findings;
 	/* sentences about what its routes inherit from other services' routes */
 	struct strings inherited;
-	struct strings lacking; /* sentences about what its routes would inherit after a deploy */
+	/* sentences about the restrictions that its routes lack now, and would inherit from other
+	 * routes at its next deploy */
+	struct strings lacking;
 	int is_deployed;
 	const struct service *service; /* private, as are the next two */
 	const struct route_cache *cache;
@@ -86,7 +88,7 @@ const struct claims *claims_settle(struct arena *a, const struct state *s,
 const struct claimant *claims_find(const struct claims *all, const char *id);
 /* Returns true if the published port conflicts with one of `ports`. */
 bool claims_has_port(const struct claims_ports *ports, const struct port_config *published);
-/* Returns true if lb leaves the task's host-mode ports to it, which it also does between two starts
+/* Returns true if lb must leave the task's host-mode ports free. That also holds between two starts
  * of the task. */
 bool claims_is_holding(const struct task *t);
 #endif

@@ -13,12 +13,16 @@ struct service;
 
 /* Zeroed at first. Each value is a const struct service *. */
 struct stacks {
-	struct map members; /* private: the stack's name, a NUL, and the service's id */
-	/* read, by id: the services that may draw other projects to their host */
+	/* private: all services, by a key of the stack's name, a NUL, and the service's id */
+	struct map members;
+	/* Callers may read the next two maps, whose keys are service ids. Their services may draw
+	 * other projects to their host. */
 	struct map
-		/* those with a setting of the kind AFFINITY_NEIGHBOURS (model/affinity_label.h) */
+		/* the services that must share a host with others: AFFINITY_NEIGHBOURS
+		 * (model/affinity_label.h) */
 		sharers;
-	struct map watchers; /* with AFFINITY_ENGINE */
+	/* the services that see their host's containers or volumes: AFFINITY_ENGINE */
+	struct map watchers;
 };
 
 struct stacks_cursor {

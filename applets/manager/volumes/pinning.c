@@ -19,10 +19,12 @@ static const struct volume *volume_at(const struct state *s, const struct list *
 /* The tasks that must run on one node with a new task, because their volumes connect them. A
  * service that was deployed at the same time may have no task yet. */
 struct companions {
-	const struct task **tasks; /* the first is the new one */
+	/* the new task first, and then the tasks that must run with it */
+	const struct task **tasks;
 	uint32_t count;
 	struct strings volumes;
-	struct strings anchors; /* ids of the nodes that have such a volume, or will */
+	/* ids of the nodes that have one of `volumes`, or on which one will be created */
+	struct strings anchors;
 };
 
 /* Adds t, unless it is only planned (it has no id) and another task of its service is listed. */
@@ -351,9 +353,11 @@ static struct candidate *find_automatic_target(const struct placing *all, const 
  * stopped. */
 enum next_home {
 	NEXT_HOME_NONE,
-	NEXT_HOME_OF_PROJECT, /* its project migrates */
-	NEXT_HOME_OF_COPY, /* it follows its copy, or a move that has begun */
-	NEXT_HOME_COMMON, /* it needs a node that fits all its services */
+	NEXT_HOME_OF_PROJECT, /* the volume moves with its whole project */
+	/* the volume goes to the node with its copy, or to the target of an automatic move that has
+	 * begun */
+	NEXT_HOME_OF_COPY,
+	NEXT_HOME_COMMON, /* the volume moves to a node that fits all its services */
 };
 
 static bool may_follow_copy(struct placing *all, const struct task *t, const struct list *volumes,
@@ -361,7 +365,7 @@ static bool may_follow_copy(struct placing *all, const struct task *t, const str
 {
 	const struct candidate *to = find_automatic_target(all, v);
 
-	/* The volume has no reason to leave. */
+	/* The volume stays unless its home node is being drained, or is unfit for the task. */
 	if (home->node->spec.availability != AVAILABILITY_DRAIN && home->unfit == FILTER_NONE)
 		return false;
 	if (!to || to->filter != FILTER_NONE)
@@ -383,7 +387,8 @@ static enum next_home classify_next_home(struct placing *all, const struct task 
 	/* Only a constraint or a platform sends a volume to any other node. */
 	if (home->unfit != FILTER_CONSTRAINT && home->unfit != FILTER_PLATFORM)
 		return NEXT_HOME_NONE;
-	/* Without a copy or a second service, it waits for the operator's move. */
+	/* A volume without a copy or a second service does not move by itself: the operator must
+	 * move it. */
 	if (!v->copy && !pinned_has_other_service(s, v, t))
 		return NEXT_HOME_NONE;
 	/* The task will leave its data behind. */
@@ -451,7 +456,7 @@ const char *pinning_find_slot_home(const struct service_pass *sc, const struct s
 		if (t->home)
 			return t->home;
 		if (task_is_active(t) && task_occupies_node(t))
-			return t->node_id; /* it may start at any moment */
+			return t->node_id; /* the task may start on this node at any moment */
 	}
 	return nullptr;
 }

@@ -9,7 +9,9 @@
 #include "base/cron.h"
 #include "base/timefmt.h"
 
-enum { PERIOD_MS = 500, SETTLE_MS = 200 }; /* an engine stores an event a little after its time */
+/* SETTLE_MS: how far the requests stay behind the clock, because an engine stores an event a little
+ * after its timestamp */
+enum { PERIOD_MS = 500, SETTLE_MS = 200 };
 
 struct node_position {
 	int64_t since_ns;

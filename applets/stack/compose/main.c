@@ -212,8 +212,9 @@ static bool is_host_port_busy(const struct port_config *port)
  * closed when this process ends. */
 static const int passed_signals[] = { SIGINT, SIGQUIT, SIGTERM, SIGUSR1, SIGUSR2 };
 enum { PASSED_SIGNALS = sizeof(passed_signals) / sizeof(*passed_signals) };
-/* The handlers from before the guard process. They are restored, because a command may continue
- * after the guard ends, as in a chain of jobs. */
+/* The signal handlers from before signals were forwarded to the guard process (`guard` of struct
+ * compose_edge). They are restored when the guard ends, because the command may continue, as in a
+ * chain of jobs. */
 static struct sigaction own_handlers[PASSED_SIGNALS];
 static bool passes_signals;
 

@@ -72,8 +72,9 @@ static int explain_failure(struct cli *cli, const char *folder, int status, stru
 				  "%s is in a git repository, but git is missing: install git",
 				  folder);
 	(void)ask_git(cli, folder, LIST " 2>&1 >/dev/null", &why); /* only to get the error text */
+	/* There is a .git, but on another file system, where git does not look for it. */
 	if (slice_has_prefix(why, "fatal: not a git repository (or any"))
-		return 0; /* the .git is on another file system */
+		return 0;
 	why = slice_cut(&why, '\n');
 	return errmsg_set(msg, ERR_UNAVAILABLE,
 			  "git cannot list the files of %s (%.*s): run 'git status' there", folder,

@@ -13,8 +13,12 @@ struct stack_reading {
 	/* the stack to deploy: objects with the same names are listed, whatever their stack; may be
 	 * empty */
 	const struct stack *wanted;
-	struct strings keys; /* also lists other projects' services with these keys and mounts */
-	bool is_for_changes; /* changes.h needs the configs' content, and the names of all ids */
+	/* service names as in a compose file; other projects' services are listed too if they have
+	 * such a name and have mounts */
+	struct strings keys;
+	/* also read the configs' content, and list all networks and secrets, because changes.h
+	 * needs a name for each id */
+	bool is_for_changes;
 };
 
 /* Reads the stack's part of the swarm into *state. Errors are those of cli_get. */
@@ -22,7 +26,8 @@ struct stack_reading {
 				    struct plan_state *state, struct errmsg *msg);
 /* Sends the requests of stack_reading_get in advance (lib/cli/prefetch.h). */
 void stack_reading_announce(struct cli *cli, const struct stack_reading *r);
-/* Returns the parameters that narrow a list of networks in the same way, in a. */
+/* Returns the query parameters that limit a list of networks to those related to the stack, as
+ * stack_reading_get does; in a. */
 const char *stack_reading_of_networks(struct arena *a, const struct stack_reading *r);
 /* Returns the path that lists the swarm's volumes, in a. It omits the named volumes that only other
  * stacks have had, unless `names` has them. A name may be a template. */

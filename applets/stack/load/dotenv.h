@@ -29,7 +29,8 @@ struct dotenv {
 	struct variables outside; /* these take precedence over the file's own variables */
 	struct map *values; /* name -> char *; may have the values of earlier files */
 	struct map *lines; /* name -> unsigned *: where it was last set; may be NULL */
-	/* name -> struct strings *: the variables that its value has read; may be NULL */
+	/* name -> struct strings *: the other variables that this variable's value refers to; may
+	 * be NULL */
 	struct map *ingredients;
 	struct strings warnings; /* "PATH:LINE: what" */
 	size_t bytes; /* of all values so far */

@@ -9,12 +9,12 @@
 #include "base/timefmt.h"
 #include "applets/lib/model/volume.h"
 
-enum { REMINDER_MS = 30000 }; /* between two lines about the same step */
+enum { REMINDER_MS = 30000 }; /* the interval at which the line about a lasting step is repeated */
 
 struct watched_move {
 	const struct move_client *r;
 	const char *path;
-	const char *step; /* the last that was shown */
+	const char *step; /* the last step of the move that was printed */
 	uint64_t begin_ms, told_ms;
 };
 
@@ -28,7 +28,7 @@ int move_client_ask(struct move_client *r, enum move_client_request request, con
 	};
 	const struct json *answer = nullptr;
 
-	if (!*node) /* the managers would choose one */
+	if (!*node) /* with an empty name, the managers would choose a node themselves */
 		return errmsg_set(msg, ERR_INVALID, "the node's name is empty");
 	if (request == MOVE_CLIENT_TRY)
 		post.path = arena_printf(a, "%s&try=1", post.path);

@@ -143,7 +143,7 @@ void sequence_keep(struct sequence *s)
 		struct errmsg ignored = { "" };
 
 		empty.database = "";
-		/* After a failure, the next call may succeed. */
+		/* Ignore a failure: the next call of sequence_keep tries again. */
 		if (is_first_staged_on_node(s, part))
 			(void)sequence_fetch(s, &empty, &input, &ignored);
 	}

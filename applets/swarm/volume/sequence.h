@@ -46,7 +46,8 @@ struct volume_tar_exchange;
 struct sequence {
 	struct cli *cli;
 	const char *project; /* the project that receives the data; it may have no services yet */
-	struct sequence_request request; /* the parts need only `volume`, and a node if it is new */
+	/* the caller's request; each part needs only `volume`, and a node if that volume is new */
+	struct sequence_request request;
 	struct sequence_plan plan; /* the result of sequence_check */
 	/* whether the user accepted plan.shared and plan.risks; set by sequence_ask */
 	bool has_consent;

@@ -10,14 +10,17 @@
 #include "applets/lib/model/volume.h"
 
 enum {
-	LONGEST_MS = 30 * 60 * 1000, /* for pulls and health checks, which have their own limits */
-	SILENT_MS = 3000, /* before a service that is not up gets a line */
+	/* the longest wait for the services; it is generous, since pulls and health checks have
+	 * their own limits */
+	LONGEST_MS = 30 * 60 * 1000,
+	/* how long to wait before printing a line about a service that is not up */
+	SILENT_MS = 3000,
 };
 
 enum service_standing {
 	STANDING_DOWN, /* it may still come up */
 	STANDING_UP,
-	STANDING_ENDED, /* only a user starts it again */
+	STANDING_ENDED, /* the service has ended, and only a user can start it again */
 	STANDING_EXEMPT,
 };
 
@@ -26,7 +29,7 @@ struct judged_service {
 	enum service_standing is;
 	uint64_t up_ms; /* since when it has been up without a failure */
 	bool was_seen, has_failed, is_told;
-	bool lacks_nodes; /* it is up, but some replicas wait */
+	bool lacks_nodes; /* the service is up, but some of its replicas are still waiting */
 	int64_t failed_ns; /* its last failure so far */
 	struct errmsg reason;
 };
@@ -36,7 +39,8 @@ struct judgement {
 	struct judged_service *all;
 	uint32_t count;
 	const struct sequence_result *result;
-	uint64_t begin_ms, moved_ms; /* when a service that has not failed was last seen starting */
+	/* moved_ms: when a service that has not failed was last seen starting */
+	uint64_t begin_ms, moved_ms;
 };
 
 /* Returns the time of the service's last failure. Unlike the progress display, this includes a

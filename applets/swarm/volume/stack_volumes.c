@@ -1,4 +1,5 @@
-/* Implements stack_volumes.h. Only --node and --keep choose data that tasks can reach. */
+/* Implements stack_volumes.h. A volume whose home node still works, so that tasks can reach its
+ * data, is chosen only with an option such as --node or --keep. */
 #include "applets/swarm/volume/stack_volumes.h"
 #include "applets/lib/cli/objects.h"
 #include "applets/lib/cli/volume_query.h"

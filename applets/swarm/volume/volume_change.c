@@ -16,14 +16,14 @@
 #include "applets/lib/model/project.h"
 #include "applets/swarm/volume/stack_volumes.h"
 
-enum { REMINDER_MS = 30000 }; /* between two lines about the same step */
+enum { REMINDER_MS = 30000 }; /* the interval at which the line about a lasting step is repeated */
 
 struct watch {
 	struct cli *cli;
 	const char *name; /* as the user has typed it */
 	/* the name with any alias resolved, because the alias may soon refer to another volume */
 	const char *stored;
-	const char *node_id, *host; /* of a move's target */
+	const char *node_id, *host; /* the id and the hostname of a move's target */
 	struct strings others; /* the volumes that move with it */
 	/* Checks the volume's state. v is NULL if the volume is gone. Returns the same values as
 	 * `look` of struct waiting_loop, with errors in w->msg. */
@@ -470,7 +470,9 @@ static int remove_former(struct cli *cli, const char *name)
 		if ((h->displaced.count || with_folder) &&
 		    discard_on_host(cli, name, h, with_folder) != 0)
 			status = CLI_FAILED;
-		else if (with_folder) /* clears a warning, unless the node already has */
+		/* the DELETE clears the warning about the old data, and may fail if the node has
+		 * cleared it already */
+		else if (with_folder)
 			(void)cli_send(cli, "DELETE",
 				       arena_printf(a, "%s?node=%s", path, h->node_id), SLICE(""),
 				       &msg);
@@ -500,7 +502,8 @@ static int confirm_folders(struct cli *cli, struct strings *owned, struct errmsg
 			continue;
 		const int err = volume_query_named(cli, cli->arena, name, &v, msg);
 
-		/* The removal reports an unknown name, and refuses a folder in use. */
+		/* Do not fail for an unknown name or a folder in use: the removal request that
+		 * follows reports both. */
 		if (err < 0 && err != ERR_NOT_FOUND)
 			return err;
 		if (!projects_owns_data(v.stored.name) || (v.users.count && !o->node))

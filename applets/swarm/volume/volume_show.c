@@ -115,7 +115,8 @@ static bool has_only_pinned_users(const struct volume_answer *v)
 /* Returns true if the host keeps files under the volume's name. */
 static bool has_own_data(const struct volume_answer *v, const struct holder_answer *h)
 {
-	/* After a task has run there, the last report may be too old to tell. */
+	/* Do not trust a report of "empty" once the data has a version counter: a task has run on
+	 * the host, and may have written since that report. */
 	const bool is_empty = h->is_empty && !h->generation;
 
 	return !is_empty && !h->is_shared && !persistent_is_tie(v->stored.name);
@@ -130,7 +131,9 @@ static enum holder_column classify_holder(const struct volume_answer *v,
 	switch ((enum holder_standing)h->standing) {
 	case HOLDER_HOME:
 		return IN_HOST;
-	case HOLDER_OWN: /* in use, unless all users now follow the home */
+	/* per-node data: in use, unless all the volume's services are now pinned to its home
+	 * node */
+	case HOLDER_OWN:
 		if (!has_home || !has_only_pinned_users(v))
 			return IN_HOST;
 		break;
@@ -349,8 +352,10 @@ static int write_volume_list(struct cli *cli, const struct json *array, enum row
 	OBJECTS_EACH(volume_answer, v, &all) {
 		const char *whole[COLUMNS];
 
+		/* Omit host paths from -q, because scripts pass its output to the engine as volume
+		 * names. */
 		if (form == ROWS_QUIET && persistent_path(v->stored.name))
-			continue; /* scripts pass these names to the engine */
+			continue;
 		fill_volume_row(cli, v, whole);
 		if (form == ROWS_TABLE)
 			whole[NAME] = volume_answer_title(v);
@@ -369,7 +374,8 @@ int volume_show_list(struct cli *cli)
 	static const char *const keys[] = { "name", "node", "service", NULL };
 	const struct rows_options *o = cli->options;
 
-	if (o->quiet <= 0) /* the list reports an error */
+	/* measure the sizes first; if that fails, the list request reports the error */
+	if (o->quiet <= 0)
 		(void)volume_query_measure(cli, VOLUME_QUERY_ALL, VOLUME_QUERY_MEASURE_MS, nullptr);
 	return cli_list(cli, VOLUME_QUERY_ALL, keys, write_volume_list);
 }

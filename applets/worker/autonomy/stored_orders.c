@@ -114,8 +114,8 @@ void stored_orders_build(struct autonomy *a, struct buf *out)
 	for (struct map_entry *e = map_first(&a->tasks->all); e; e = map_next(e)) {
 		const struct worker_task *t = e->value;
 
-		/* Without managers, the next daemon would not know which task this task is waiting
-		 * for. */
+		/* Leave out, among others, a task that waits for another task (writes.awaited).
+		 * Without managers, a restarted daemon would not know which task to wait for. */
 		if (!restartable_outlasts_boot(a->tasks, t) || strings_have(&fenced, t->id) ||
 		    !t->spec->spec.container_spec || t->writes.awaited[0])
 			continue;

@@ -28,8 +28,9 @@ static const struct task *see_task_here(struct arena *a, const struct worker_tas
 			*seen->status.run = t->restart.run;
 		}
 	} else {
-		/* Only the order of these tasks matters: once the leader assigns tasks, all tasks
-		 * without a spec are removed. */
+		/* The leader has not sent this task, so describe it from its container. The values
+		 * serve only to order such tasks among themselves: once the leader sends the node's
+		 * tasks, all tasks without a spec are removed. */
 		seen->meta = (struct meta){ .id = t->id, .created_at = t->listed_s };
 		seen->desired_state = t->running ? TASK_RUNNING : TASK_SHUTDOWN;
 		seen->status.state = t->running ? TASK_RUNNING : TASK_COMPLETE;

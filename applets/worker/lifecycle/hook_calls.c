@@ -15,7 +15,8 @@
 
 enum {
 	ANSWER_MS = 30000,
-	/* the engine records a command's exit only after its output has ended */
+	/* the pause before asking the engine again: it records a command's exit only after the
+	 * output has ended */
 	LOOK_AGAIN_MS = 50,
 	CANNOT_RUN_EXIT = 125, /* as from `docker run` */
 };
@@ -290,7 +291,8 @@ void hook_calls_go(struct lifecycle *life, struct worker_task *t)
 		r = container_connect_request(a, name, &n);
 		break;
 	case HOOK_START:
-		t->err.text[0] = '\0'; /* or clients blame this start for an old error */
+		/* Clear the last error, or clients would blame this start for it. */
+		t->err.text[0] = '\0';
 		task_changed(life->tasks, t);
 		task_observe(life->tasks, t, TASK_STARTING);
 		r = container_start_request(a, name);

@@ -36,7 +36,8 @@ enum {
 
 /* Pairs (bridge, same bridge): a packet that stays in its network. */
 static const struct nft_set inside = { "inside", 0, NFT_TYPE_INTERFACE_PAIR, 0, 2 * NAME_BYTES, 0 };
-/* Each address of this node's tasks with NETMAP_INTERNAL: a program may send from any of them. */
+/* The addresses of this node's tasks with NETMAP_INTERNAL. The set has all addresses of such a
+ * task, because its program may send from any of them. */
 static const struct nft_set internal = { "internal", 0, NFT_TYPE_ADDRESS, 0, 4, 0 };
 static const struct nft_set route_ports = { "route_ports", 0, NFT_TYPE_PROTOCOL_PORT, 0, 8, 0 };
 
@@ -193,9 +194,9 @@ void isolation_add(struct buf *out, struct nft_table table, const char *chain)
 	nft_rule_end(&rule);
 }
 
-/* Masquerades connections to tasks whose replies would not return through this node. A client in
- * the ingress network keeps its address: the reply finds it there, and its frames lack this node's
- * MAC address. */
+/* Masquerades connections to other nodes' tasks whose replies would not return through this node. A
+ * client within the ingress network is exempt and keeps its address: the reply reaches it in that
+ * network, and its frames lack this node's MAC address. */
 static void add_astray_rules(const struct ip_subnet *ingress, struct nft_table table,
 			     struct buf *out)
 {
@@ -226,7 +227,8 @@ static void add_network_rules(const struct data_plane *d, const struct plane_net
 		match_link(&rule, NFT_META_OIFNAME, n, 0);
 		nft_verdict(&rule, NF_DROP);
 		nft_rule_end(&rule);
-		/* with routable networks, the user may exempt the subnet from masquerading */
+		/* Masquerade outgoing connections, except with routable networks: there the user
+		 * may want to exempt the subnet. */
 	} else if (subnet->bits && !d->nodes.is_routable) {
 		nft_rule_begin(&rule, out, table, OUTSIDE);
 		nft_in_subnet(&rule, NFT_SOURCE, subnet);
@@ -259,8 +261,8 @@ static void add_entering_rules(const struct data_plane *d, struct nft_table tabl
 	nft_meta(&rule, NFT_META_OIFNAME, NFT_REG_2);
 	nft_lookup(&rule, &inside, NFT_REG_1, 0);
 	decide_and_go_on(&rule, NF_ACCEPT, ENTERING);
-	/* Older engines translate a packet for 127.0.0.1 from another host on the LAN to a port in
-	 * host mode. */
+	/* Drop connections that were addressed to 127.0.0.0/8. Older engines would let another host
+	 * on the LAN use such an address to reach a port that is published in host mode. */
 	if (table.family == IP_V4) {
 		nft_ct(&rule, NFT_CT_DST_IP, NFT_ORIGINAL, NFT_REG_1);
 		nft_mask(&rule, NFT_REG_1, htobe32(0xff000000));

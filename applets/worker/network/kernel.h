@@ -12,7 +12,8 @@ struct port_errors {
 	struct data_plane *plane;
 	struct map errors; /* "SERVICE-ID tcp/80" -> struct errmsg */
 	size_t netmap_bytes; /* size of lb's netmap file; 0: write it as a whole */
-	int netmap_new; /* the netmap has changed since the last answer */
+	/* the netmap has changed since the last EVENT_PUBLISHED that was reported */
+	int netmap_new;
 	struct errmsg netmap_why; /* why the netmap file cannot be written, or "" */
 	uint64_t netmap_retry_ms; /* when to try writing it again; 0: not needed */
 };
@@ -26,11 +27,12 @@ struct worker_kernel {
 	struct data_plane *plane;
 	struct port_errors *ports;
 	int plane_due; /* recompute the kernel's settings */
-	int has_run; /* this process has computed them from a complete netmap */
-	/* the number of answers awaited; other events may come before EVENT_SOCKETS */
+	int has_run; /* this process has computed the kernel's settings from a complete netmap */
+	/* the number of EFFECT_SOCKETS requests that await their EVENT_SOCKETS; other events may
+	 * come in between */
 	int awaits_listeners;
-	/* delay status reports until EVENT_SOCKETS, or a task that does not listen would look
-	 * ready */
+	/* true while task states are not reported until EVENT_SOCKETS arrives; otherwise a task
+	 * that does not listen would look ready */
 	int holds_reports;
 	/* When to send settings again that the kernel refused; 0: it refused none. */
 	uint64_t plane_retry_ms;
@@ -56,7 +58,8 @@ struct worker_kernel {
 	struct arena routes_arena; /* owns routes and interfaces */
 	/* the host's routes and interfaces, for the node's description */
 	struct strings routes, interfaces;
-	struct ip second_address; /* for the description; may be not set */
+	/* the host's address in the other IP family, for the node's description; may be unset */
+	struct ip second_address;
 	uint64_t rebuild_ms; /* when to look for removed bridges; 0: not needed */
 };
 

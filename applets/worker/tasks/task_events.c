@@ -11,8 +11,9 @@ static void end_signalled(struct worker_tasks *tasks, struct worker_task *t)
 	t->signalled_ms = 0;
 }
 
-/* A container that survives SIGKILL hangs, and the command that sent the signal has failed. Our
- * previous daemon may have sent it, so a later end does not count as a user's stop. */
+/* Handles a container that still runs when the wait after its signal is over. If it has survived
+ * SIGKILL, it hangs, and the command that sent the signal has failed. This node's previous daemon
+ * may have sent the signal, so a later exit does not count as a user's stop. */
 static void outlive_signal(struct worker_tasks *tasks, struct worker_task *t)
 {
 	if (t->signalled_ms && t->restart.is_killed && !t->restart.died_ms)
@@ -73,7 +74,8 @@ static void created_late(struct worker_tasks *tasks, const struct docker_event *
 		t = task_add(tasks, event->task);
 	if (!t || t->container[0] || event->container.len > WORKER_ID_MAX)
 		return;
-	/* A living task repeats its create, and so finds this container. */
+	/* For a task that has not ended, only remember the id in `announced`: the task repeats its
+	 * create request, and so finds this container. */
 	char *id = (is_new || t->phase == PHASE_DEAD) && !t->call ? t->container : t->announced;
 
 	memcpy(id, event->container.data, event->container.len);
@@ -97,7 +99,8 @@ static void started_late(struct worker_tasks *tasks, struct worker_task *t)
 /* Handles a signal from `docker stop`, `docker kill` or an engine that shuts down. */
 static void note_signal(struct worker_tasks *tasks, struct worker_task *t, int signal)
 {
-	enum { MARGIN_MS = 2000 }; /* for the engine to kill the container and say so */
+	/* extra time for the engine to kill the container and send the event */
+	enum { MARGIN_MS = 2000 };
 	enum { KILL_WAIT_MS = 10000 }; /* how long Docker waits for SIGKILL to take effect */
 
 	/* Other signals may ask for a reload. */
@@ -119,9 +122,9 @@ static void note_signal(struct worker_tasks *tasks, struct worker_task *t, int s
 	task_changed(tasks, t);
 }
 
-/* Returns true for an event from before this daemon's start, with which the stream begins. Our
- * previous daemon may have sent such a signal, for an order that restored managers have
- * forgotten. */
+/* Returns true for an event from before this daemon's start; the engine's event stream begins with
+ * such events. Their signals are ignored: the previous daemon may have sent one for an order that
+ * the managers, restored from a backup, have forgotten. */
 static bool is_before_start(const struct step_context *step, const struct docker_event *event)
 {
 	const int is_clock_set_back = step->wall_ns < step->started_ns;
@@ -139,7 +142,8 @@ static void inspect_again(struct worker_tasks *tasks, struct worker_task *t)
 		task_to(tasks, t, PHASE_INSPECT);
 }
 
-/* The task's own container may be gone without an event, as on Podman. */
+/* Handles a container of the task that another program has recreated (a twin). Also inspects the
+ * task's own container, which may be gone without an event, as on Podman. */
 static void note_twin(struct worker_tasks *tasks, struct worker_task *t, struct slice container)
 {
 	if (!slice_is(container, t->container))
@@ -172,7 +176,7 @@ void task_event(struct worker_tasks *tasks, const struct docker_event *event)
 		return;
 	}
 	if (slice_is(event->action, "start")) {
-		end_signalled(tasks, t); /* `docker restart` */
+		end_signalled(tasks, t); /* a start after a signal means `docker restart` */
 		started_late(tasks, t);
 		t->restart.is_signalled = 0;
 		t->restart.died_ms = 0;
@@ -220,8 +224,10 @@ static void adopt_container(struct worker_tasks *tasks, const struct container *
 	t->presence = PRESENCE_KNOWN;
 	t->is_sought = 0;
 	t->running = c->state == CONTAINER_RUNNING;
+	/* Clear the time of the last exit, in case we have missed the event of the container's
+	 * start. */
 	if (t->running)
-		t->restart.died_ms = 0; /* we may have missed the event of its start */
+		t->restart.died_ms = 0;
 	t->ran = c->state != CONTAINER_CREATED;
 	if (tasks->session->settled && t->generation != tasks->session->generation)
 		t->removed = 1;

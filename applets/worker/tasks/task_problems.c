@@ -71,8 +71,10 @@ static bool has_other_limit_now(const struct worker_tasks *tasks, const struct w
 	return false;
 }
 
-/* systemd may remove a container's cgroup before the engine has read why its last process ended
- * (opencontainers/runc#5071). Then only the kernel's count tells. */
+/* Returns true if the task's container ended by SIGKILL at about the time when the kernel's count
+ * of out-of-memory kills rose. The engine may miss such a kill, because systemd may remove the
+ * container's cgroup before the engine has read why its last process ended
+ * (opencontainers/runc#5071). */
 static bool was_killed_unnoticed(const struct worker_tasks *tasks, const struct worker_task *t)
 {
 	const uint64_t *counted_ms = tasks->step->config.oom_kill_ms;

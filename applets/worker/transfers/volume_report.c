@@ -11,15 +11,25 @@
 #include "applets/lib/model/volume.h"
 
 enum {
-	BURST_MS = 20, /* after an engine's event, further ones may follow */
+	/* the delay between an engine's event and the listing, so that one listing covers a burst
+	 * of events */
+	BURST_MS = 20,
 	PAUSE_MS = 250, /* the minimum time between two listings that events cause */
-	EMPTY_AGAIN_MS = 60000, /* no event reports that a volume has got its first file */
-	MISSING_AGAIN_MS = 3000, /* no event reports that a disk has been mounted */
-	HOPELESS_TRIES = 6, /* about 15 s */
-	HUNG_MS = 60000, /* a list never ends while the NFS server of one folder is down */
+	/* how often to list the volumes while one is empty or is a host path, because no event
+	 * reports new files */
+	EMPTY_AGAIN_MS = 60000,
+	/* how often to list the volumes while files are awaited, because no event reports that a
+	 * disk has been mounted */
+	MISSING_AGAIN_MS = 3000,
+	/* after so many failed listings (about 15 s), nothing waits for a list */
+	HOPELESS_TRIES = 6,
+	/* after this time, nothing waits for a running listing, which never ends while the NFS
+	 * server of one folder is down */
+	HUNG_MS = 60000,
 	RARELY_MS = 1800000,
 	FAILED_FIRST_MS = 500,
-	PIECE_ITEMS = 500, /* so many of the longest names fit into a report */
+	/* the most volumes in one message to the leader; they fit even with the longest names */
+	PIECE_ITEMS = 500,
 };
 
 void volume_report_done(struct volume_report *volumes)
@@ -422,7 +432,8 @@ static uint64_t begin_list(struct volume_report *volumes, int measures)
 {
 	struct transfer *what = arena_new(volumes->step->arena, sizeof(*what));
 
-	/* Only restored managers need the list of copies, and they begin a new session. */
+	/* List the stored copies only once per session. Only managers that were restored from a
+	 * backup need them, and such managers begin a new session. */
 	*what = (struct transfer){ TRANSFER_LIST, "",
 				   .as.list.has_copies = !measures && !volumes->has_sent_copies };
 	if (!measures)

@@ -11,7 +11,9 @@
  * msg. */
 [[nodiscard]] int deliveries_run(struct host *host, const struct transfer *x, struct slice input,
 				 struct buf *out, struct errmsg *msg);
-/* These two simulate the corresponding functions of daemon/transfer/release/release_store.h. */
+/* These two simulate release_store_fit and release_store_report
+ * (daemon/transfer/release/release_store.h). The first updates the git-tracked files in a job's
+ * folders, and the second adds their state to a volume's report. */
 void deliveries_fit(const struct host *host, const struct transfer *x);
 void deliveries_report(const struct host *host, struct session_holding *h);
 /* These two put the record of a folder's git-tracked files (model/tracked.h) into a volume's copy,

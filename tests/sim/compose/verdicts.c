@@ -206,7 +206,8 @@ void verdicts_pause(struct console *c, const char *service)
 	if (!all.count)
 		return;
 	console_type(c, "swarmbox compose -p shop pause %s", service);
-	const struct answers rest = ask_service(c, service, ""); /* an ill successor may answer */
+	/* An unhealthy replacement task may still answer, so compare the containers' ids. */
+	const struct answers rest = ask_service(c, service, "");
 
 	for (int i = 0; i < all.count * rest.count; i++) {
 		if (strcmp(all.items[i % all.count].id, rest.items[i / all.count].id) == 0)

@@ -243,7 +243,7 @@ void judge_copy_called_final(struct judge *j, const char *volume, int is_final)
 
 void judge_restored(struct judge *j, uint64_t backup_us)
 {
-	judge_look(j); /* the services end now */
+	judge_look(j); /* take a last look, because all services count as removed below */
 	j->backup_us = backup_us;
 	j->restored_us = j->world->now_us;
 	j->unheard = ~0U;
@@ -303,7 +303,8 @@ void judge_sent(struct judge *j, int machine, const char *volume)
 {
 	struct history *h = judge_history(j, volume);
 
-	/* no container writes to a tie (a host path without data), so its history may be new */
+	/* No container writes to a host path without data (a tie), so its history may have been
+	 * created just now. Fill in `admitted` first. */
 	if (!h->admitted)
 		spares_look(j, h);
 	spares_sent(j, h, machine);

@@ -42,7 +42,9 @@ struct judge_machine {
 	const struct container *containers;
 	const struct map *volumes, *copies; /* of struct content, of struct content_copy */
 	int is_member, is_ready, is_down, is_active, is_drained; /* as in `node ls` */
-	uint64_t down_us; /* its UpdatedAt when it was shown as down; a slow log shows that late */
+	/* the node's UpdatedAt when it became down; `node ls` may show the change later if the Raft
+	 * log is slow */
+	uint64_t down_us;
 	int is_full; /* its disk has no room to store or unpack a copy */
 	uint64_t broken_us; /* when its daemon, its engine or a job last failed to work */
 	uint64_t absent_us; /* when its daemon was last out of touch with a leader that works */

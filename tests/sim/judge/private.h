@@ -96,8 +96,10 @@ enum permit {
 	PERMIT_COMMAND, /* `volume forget` or `volume rm` has succeeded */
 	PERMIT_AFRESH, /* the operator has removed the services, and deleted the volume */
 	PERMIT_FAILOVER, /* the home has been lost for as long as each service demands */
-	PERMIT_WAITED, /* the home is unfit, and a setting ends the wait */
-	/* The following permits still need an excuse: */
+	/* the home is lost or unfit for the tasks, and a setting limits the wait for it */
+	PERMIT_WAITED,
+	/* A loss under one of the next two permits is still reported, with an excuse (excuses.h): a
+	 * command had no answer yet, or the leader's clock has jumped. */
 	PERMIT_UNANSWERED,
 	PERMIT_CLOCK,
 	PERMITS,
@@ -119,43 +121,56 @@ struct history {
 	unsigned holders; /* a bit for each machine that has had the write `newest` */
 	/* when the last task was placed, and when the first task on this home was */
 	uint64_t placed_us, moved_us;
-	uint64_t free_us; /* when tasks last did not have to follow the volume */
+	/* when a service last had a separate volume of this name on each node (specs_leave_free) */
+	uint64_t free_us;
 	/* when a service that shares the volume last changed, and last changed its volumes, main
 	 * services or replicas */
 	uint64_t changed_us, regrouped_us;
 	/* when the volume got data on each machine, before any task used it */
 	uint64_t filled_us[JUDGE_MACHINES];
-	unsigned offers; /* a bit for each such machine that has had time to report the data */
+	/* a bit for each machine that has had time to report the data noted in filled_us */
+	unsigned offers;
 	const char *project; /* the project with whose other data the volume must stay, or NULL */
 	uint64_t joined_us; /* when the volume joined that project */
 	struct spare *spares; /* its copies, the newest first */
-	unsigned admitted; /* a bit for each machine that its services have not always excluded */
+	/* a bit for each machine that the constraints of the volume's services have allowed at some
+	 * time */
+	unsigned admitted;
 	/* the start and the end of the last period in which its copy was called up to date */
 	uint64_t final_us, reopened_us;
 	uint64_t lost_us; /* since when a machine in `holders` is down, or lacks `newest` */
-	uint64_t stranded_us; /* since when nothing hinders a failover */
-	/* These three are set from a drill until a task starts on another machine. */
+	uint64_t stranded_us; /* since when the tasks should have failed over to a copy, or 0 */
+	/* The next three fields are set from a failover drill (judge_drill) until a task starts on
+	 * another machine. */
 	uint64_t drilled_us; /* when the home was lost */
 	/* the writes before this time must survive; 0 if the volume is not copied */
 	uint64_t kept_us;
 	/* the deadline of the predicted failover, or 0 without a prediction */
 	uint64_t promised_us;
-	const struct spare *unused; /* the last copy that the judge has reported as unused */
+	/* the last copy for which the judge has reported that tasks did not fail over to it */
+	const struct spare *unused;
 	struct grant grants[PERMITS];
-	uint64_t forked_us; /* when a task last started on other data than `newest` */
+	/* when a task last started on data that differs from the write `newest` */
+	uint64_t forked_us;
 	uint64_t asked_us; /* when any command last tried to change it */
-	uint64_t hushed_us; /* when a command last may have ended a warning of `health` */
+	/* when the last command was accepted that may have cleared a warning of `health` about the
+	 * volume */
+	uint64_t hushed_us;
 	const struct write *bypassed; /* `newest` when a task started on a disk that was set back */
 	int may_import;
 	int may_return; /* the last import that was asked for is a restore from a backup */
 	const struct write
-		*displaced; /* `newest` before that restore, until a task finds it again */
+		/* the value of `newest` before a restore from a backup, until a task finds that
+		 * write again */
+		*displaced;
 	uint64_t imported_us; /* when an import last was accepted */
 	/* Whether the volume was unused, or deleted, at any time since the last start. */
 	int was_unused, was_deleted;
 	int is_rewound; /* a disk was set back to the write `rewound`, without any trace */
 	const struct write *rewound;
-	uint64_t forgotten_us; /* managers from a backup of this time could not learn of `newest` */
+	/* the time of the backup from which the managers were restored, if they may be unable to
+	 * learn of `newest`; else 0 */
+	uint64_t forgotten_us;
 };
 
 /* A request that may give data up. */

@@ -32,7 +32,7 @@ static struct netmap *parse_host_record(struct arena *a, const char *text)
 	return map;
 }
 
-/* Returns the open tasks outside the ingress network, as struct endpoint_seen. */
+/* Returns the tasks that receive traffic, outside the ingress network, as struct endpoint_seen. */
 static struct list list_endpoints(struct arena *a, const struct host *host)
 {
 	struct list all = { 0 };
@@ -142,7 +142,8 @@ static uint32_t find_source(const struct list *all, const struct endpoint_seen *
 	return 0;
 }
 
-/* Returns the name under which a server knows the source, if that is no task's own name. */
+/* Returns a text that describes the address `source` as the server's DNS sees it: its reverse name,
+ * and whether that name leads back to the address. */
 static const char *name_source(struct scenario *s, const struct endpoint_seen *server,
 			       uint32_t source, const char *client_task)
 {

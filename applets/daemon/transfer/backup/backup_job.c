@@ -12,7 +12,9 @@
 
 enum {
 	DAY_MS = 86400000,
-	LISTED_MAX = 5000, /* the newest snapshots whose description fits one line of output */
+	/* the most snapshots to list, the newest ones, because restic describes all of them in one
+	 * line of output */
+	LISTED_MAX = 5000,
 };
 
 static struct restic_report run_restic_words(struct restic_client *repository, const char *words)
@@ -117,7 +119,7 @@ static struct restic_report run_restic_verb(struct capture *capture,
 					    const char *folder)
 {
 	switch ((enum restic_verb)x->backup->verb) {
-	case RESTIC_INIT: /* taking the lock tests write access */
+	case RESTIC_INIT: /* this command takes restic's lock, which tests write access */
 		run_restic_words(repository, "cat config --json");
 		restic_client_check_unlocking(repository);
 		return list_recent_origins(repository);
@@ -145,7 +147,7 @@ static struct restic_report run_restic_verb(struct capture *capture,
 	case RESTIC_CAPTURE:
 	case RESTIC_LOAD:
 	case RESTIC_TAIL:
-		assert(0); /* these run without a repository */
+		assert(0); /* these verbs need no repository, and never reach this function */
 	}
 	return (struct restic_report){ 0 };
 }
@@ -211,7 +213,8 @@ const char *backup_job_fetch_for_client(struct capture *capture)
 	struct restic_client repository = { .job = capture->job };
 	const struct transfer *x = begin_backup_job(capture->job);
 
-	capture->job->progress_fd = -1; /* that connection is for the archive */
+	/* Send no progress reports, because the connection carries the archive. */
+	capture->job->progress_fd = -1;
 	(void)restic_client_open(&repository, capture->volumes); /* its result is not needed here */
 	return backup_fetch_inside(capture, &repository, x);
 }

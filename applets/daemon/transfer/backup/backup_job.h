@@ -33,7 +33,7 @@ const char *backup_fetch_inside(struct capture *capture, struct restic_client *r
 				const struct transfer *x);
 /* Carries out RESTIC_COPY from a restic snapshot. */
 struct restic_report backup_fetch_copy(struct restic_client *repository, const struct transfer *x);
-/* These need no repository. */
+/* These four steps of a backup job need no restic repository. */
 struct restic_report backup_save_capture(struct capture *capture, struct transfer *x);
 void backup_load_dump(struct job *job, const struct transfer *x);
 struct restic_report backup_restore_test_copy(struct job *job, const struct transfer *x);

@@ -137,8 +137,9 @@ const char *job_volumes_find_fixture(struct job_volumes *volumes, const char *na
 {
 	const struct job_volume v = job_volumes_describe(volumes, name);
 
+	/* A container's mount on the device ends with that container, so it is no obstacle. */
 	if (v.device && container_mounts_find(volumes->job, AT_FDCWD, v.device))
-		return NULL; /* that mount ends with its container */
+		return NULL;
 	return find_fixture_of(volumes, &v);
 }
 
@@ -159,7 +160,8 @@ static void refuse_leftover_mount(struct job *job, const struct job_volume *v)
 /* What a job does with its volumes, as far as that decides what it must learn about them. */
 enum volume_purpose {
 	PURPOSE_READ, /* reads, marks or removes them */
-	PURPOSE_PREPARE, /* the sender of a move: refuses while the tasks run */
+	/* sends them for a move, and fails early if something is mounted on or in them */
+	PURPOSE_PREPARE,
 	PURPOSE_REPLACE, /* gives them other content, unless they have that already */
 };
 

@@ -18,7 +18,8 @@ struct job_volume {
 	 * the data is not on this host. */
 	const char *place;
 	uint64_t identity; /* the identity (disks.h) of the folder with its data */
-	/* if the volume is a link: its version counter, read before `identity` */
+	/* If the volume's folder is a link: its generation, read before `identity`, so that
+	 * marks_is_torn can detect a replacement in between. */
 	uint64_t generation;
 	/* Why the job must not touch its data (job_check_path), or NULL. Only a check or a list
 	 * goes on without the data. */
@@ -32,7 +33,9 @@ struct job_volume {
 	int is_covered; /* a container's mount hides its folder (job/container_mounts.h) */
 	/* A running container that mounts it; only for TRANSFER_RESTORE and TRANSFER_CLEAR. */
 	const char *user;
-	const char *inner_mount; /* a mount point below its folder; set for the same jobs */
+	/* a mount point below the volume's folder, or NULL; set only for TRANSFER_RESTORE,
+	 * TRANSFER_CLEAR and the sender of a move */
+	const char *inner_mount;
 };
 
 struct job_volumes {
@@ -42,7 +45,8 @@ struct job_volumes {
 	int is_unconfined; /* the host has SELinux, but its engine does not use it */
 	int locked_fd; /* see marks_settle; -1: none */
 	const char *records; /* DATA/folders, as an absolute path */
-	const char *obstacle; /* as in struct volume_copy */
+	/* why this node could not put a copy in place of the volumes (obstacles.h), or NULL */
+	const char *obstacle;
 	struct strings expected_files; /* see folders_expect_file */
 };
 

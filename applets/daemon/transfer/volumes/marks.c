@@ -57,7 +57,8 @@ static const char *path_beside(struct job_volumes *volumes, const char *place, c
 	return arena_printf(&volumes->job->arena, "%s.%s", place, suffix);
 }
 
-/* Does not use realpath, because the target is missing after an interrupted exchange. */
+/* Follows the links one by one. realpath would fail if the target is missing, as it is after an
+ * interrupted exchange of the volume's content. */
 void marks_follow_link(struct job_volumes *volumes, const char *place)
 {
 	const char *path = place;
@@ -108,7 +109,7 @@ static const char *path_of_inner_store(struct job_volumes *volumes, const char *
 			    content_folder(volumes, place));
 }
 
-/* Returns what the names of the volume's other contents begin with. */
+/* Returns the path prefix of the folders with the volume's new and replaced content. */
 static const char *stem_of_contents(struct job_volumes *volumes, const char *place)
 {
 	if (!marks_is_fixed(volumes, place))
@@ -148,8 +149,9 @@ void marks_make_store(struct job_volumes *volumes, const char *place)
 
 void marks_drop_empty_store(struct job_volumes *volumes, const char *place)
 {
+	/* rmdir fails, as intended, if the subfolder still has old data. */
 	if (marks_is_fixed(volumes, place))
-		(void)rmdir(path_of_inner_store(volumes, place)); /* it may have old data */
+		(void)rmdir(path_of_inner_store(volumes, place));
 }
 
 static bool has_name(const char *path)
@@ -180,7 +182,8 @@ static bool lock_place(struct job_volumes *volumes, const char *place)
 	volumes->locked_fd = open_parent(volumes, place);
 	if (volumes->locked_fd < 0)
 		return false;
-	(void)flock(volumes->locked_fd, LOCK_EX); /* NFS may refuse */
+	/* go on without the lock if it is refused, as it may be on NFS */
+	(void)flock(volumes->locked_fd, LOCK_EX);
 	return true;
 }
 
@@ -275,7 +278,8 @@ static bool is_displaced_ending(struct slice end)
 
 	if (!has_kind)
 		return false;
-	/* The user may have a folder such as data.before-upgrade. */
+	/* Require a number after the dash, so that a user's folder such as data.before-upgrade does
+	 * not match. */
 	return strspn(end.data + kind_length, "0123456789.") == end.len - kind_length;
 }
 
@@ -298,7 +302,8 @@ struct strings marks_displaced(struct job_volumes *volumes, const char *place, u
 			all = strings_with(&volumes->job->arena, &all,
 					   path_beside(volumes, content, end.data + 1));
 	}
-	(void)dir_close(&d); /* unlisted folders are merely kept */
+	/* ignore a read error: a folder that is not listed merely stays on the disk */
+	(void)dir_close(&d);
 	strings_sort(&all);
 	return all;
 }
@@ -310,7 +315,8 @@ struct strings marks_surely_displaced(struct job_volumes *volumes, const char *p
 	const struct strings all = marks_displaced(volumes, place, max);
 	struct strings ours = { all.items, 0 };
 
-	/* Users put nothing beside the folder of an engine's volume. */
+	/* If the place is not a link, it is the folder of an engine's volume. Users put nothing
+	 * beside such a folder, so all that were found are ours. */
 	if (!all.count || !marks_link_target(volumes, place))
 		return all;
 	const char *mark = arena_printf(&volumes->job->arena, "%ju", marks_read(volumes, place));
@@ -341,10 +347,12 @@ bool marks_covers_content(struct job_volumes *volumes, const char *place)
 	/* The swarm has never used this place. */
 	if (!marked_at)
 		return false;
-	/* The user has put another folder or file there since. */
+	/* The folder or file was created after the version counters were written, so the user has
+	 * replaced it. */
 	if (dir_birth(place) > (uint64_t)marked_at)
 		return false;
-	/* People work in a checkout, so any later change there may be theirs. */
+	/* People edit files in a git checkout, so require that nothing in it is newer than the
+	 * version counters. */
 	if (has_name(arena_printf(&volumes->job->arena, "%s/.git", place)))
 		return !measure_is_newer(place, marked_at);
 	return true;
@@ -402,7 +410,9 @@ int marks_write(struct job_volumes *volumes, const char *place, uint64_t least_s
 	const char *path = path_beside(volumes, place, "generation");
 	int lock_fd = open(path, O_RDONLY);
 
-	if (lock_fd >= 0) /* a start and a copy may both raise the step */
+	/* lock the mark, because the jobs for a task's start and for a copy may both raise its step
+	 * counter */
+	if (lock_fd >= 0)
 		(void)flock(lock_fd, LOCK_EX);
 	const struct transfer *x = volumes->job->order.what;
 	struct volume_mark old = marks_load(volumes, path);
@@ -485,8 +495,9 @@ static const char *path_of_history(struct job_volumes *volumes, const char *plac
 			    marks_ending(volumes, place, displaced));
 }
 
-/* The top folder's ctime reveals a removed file, or another folder in its place. It is checked only
- * for the present content, because moving a folder aside changes that time. */
+/* For the present content, also checks the ctime of the volume's folder, which reveals a removed
+ * file, or another folder in its place. Replaced content is not checked, because moving a folder
+ * aside changes its ctime. */
 struct marks_history marks_history(struct job_volumes *volumes, const char *place,
 				   const char *displaced)
 {
@@ -569,8 +580,7 @@ static void settle_entries(struct job_volumes *volumes, const char *place)
 
 	if (has_name(out)) {
 		fixed_folder_move_entries(out, content_folder(volumes, place));
-		keep_aside(volumes, place, out,
-			   "undone"); /* has only entries whose names were reused since */
+		keep_aside(volumes, place, out, "undone"); /* entries whose names were taken */
 	}
 	if (has_name(in))
 		keep_aside(volumes, place, in, "undone");
@@ -616,8 +626,9 @@ bool marks_settle(struct job_volumes *volumes, const char *place)
 
 	if (!lock_place(volumes, place))
 		return false;
+	/* If the subfolder for exchanges is not a real folder, no exchange has begun in it. */
 	if (!is_store_sound(volumes, place))
-		return true; /* no exchange has begun there */
+		return true;
 	switch (classify_exchange(content, old, next)) {
 	case EXCHANGE_NONE:
 		break;
@@ -633,7 +644,9 @@ bool marks_settle(struct job_volumes *volumes, const char *place)
 	}
 	if (marks_is_fixed(volumes, place))
 		settle_entries(volumes, place);
-	if (has_name(content)) /* else a disk with an unfinished exchange may be unmounted */
+	/* Keep the next mark if the content is missing: the content may be on an unmounted disk,
+	 * with an exchange that is not finished. */
+	if (has_name(content))
 		(void)unlink(next); /* it seldom exists */
 	job_remove_tree(marks_name_beside(volumes, place, "new"));
 	marks_drop_empty_store(volumes, place);
@@ -689,7 +702,8 @@ static void exchange_entries(struct job_volumes *volumes, const char *place, con
 	sync_parent(volumes, in);
 	if (marks_store(volumes, path_beside(volumes, place, "source"), source, &why) < 0)
 		job_fail(ERR_IO, "%s", why.text);
-	/* The disk's own lost+found stays, unless it had files. */
+	/* Drop the new content's lost+found if it is empty. The disk's own lost+found has stayed in
+	 * the folder, unless it had files. */
 	(void)rmdir(arena_printf(&volumes->job->arena, "%s/lost+found", in));
 	fixed_folder_copy_metadata(in, content);
 	fixed_folder_move_entries(in, content);
@@ -729,7 +743,8 @@ void marks_replace(struct job_volumes *volumes, const char *place)
 		exchange_content(volumes, place, marks_name_beside(volumes, place, "new"));
 	const char *aside = keep_aside(volumes, place, old, "before");
 	char bytes[LINE_AT];
-	struct errmsg ignored; /* without its history, a prune spares the content */
+	/* if the history file cannot be written, a prune merely keeps the replaced content */
+	struct errmsg ignored;
 
 	sync_parent(volumes, stem_of_contents(volumes, place));
 	marks_drop_empty_store(volumes, place);

@@ -91,7 +91,8 @@ struct marks_history marks_history(struct job_volumes *volumes, const char *plac
 /* Removes the record that marks_history reads for the replaced content at `displaced`. Call it
  * before that content is deleted. */
 void marks_forget_history(struct job_volumes *volumes, const char *place, const char *displaced);
-/* Returns the end of that path after the name of the present content, such as ".before-12". */
+/* Returns the suffix that `displaced`, a path of replaced content, adds to the name of the volume's
+ * folder, such as ".before-12". */
 const char *marks_ending(struct job_volumes *volumes, const char *place, const char *displaced);
 /* Returns true if the volume has version counters, and its folder was not created after they were
  * written. A git checkout must also be unchanged since then. Call it before the job is

@@ -69,8 +69,8 @@ static bool looks_compressed(uint32_t head)
 		{ 0xffffff00, 0x1f8b0800 }, /* gzip */
 		{ 0xffffff00, 0x425a6800 }, /* bzip2 */
 		{ 0xffffffff, 0xfd377a58 }, /* xz */
-		{ 0xffffffff, 0x28b52ffd }, /* zstd, */
-		{ 0xf0ffffff, 0x502a4d18 }, /* and its skippable frames */
+		{ 0xffffffff, 0x28b52ffd }, /* zstd */
+		{ 0xf0ffffff, 0x502a4d18 }, /* zstd's skippable frames */
 	};
 
 	for (size_t i = 0; i < sizeof(formats) / sizeof(*formats); i++) {

@@ -16,7 +16,8 @@
 /* A layer may unpack to so many bytes, plus LAYER_CHECK_RATIO times its own size. */
 #define LAYER_CHECK_FREE_BYTES (UINT64_C(4) << 30)
 
-enum { LAYER_CHECK_RATIO = 100 }; /* text reaches about 10, and zeros 1,000 */
+/* text compresses by a ratio of about 10, and zeros by about 1,000 */
+enum { LAYER_CHECK_RATIO = 100 };
 
 struct layer_check;
 

@@ -226,7 +226,7 @@ void traefik_labels_define(struct arena *a, const struct labels *all, const char
 			traefik_labels_under(&scratch, all, definition_kinds[kind].path);
 
 		if (!is_file && (kind == TRAEFIK_TLS_OPTIONS || kind == TRAEFIK_TRANSPORT))
-			continue; /* Traefik has no such labels */
+			continue; /* Traefik reads these kinds only from files, not from labels */
 		while (rest.count) {
 			struct slice name;
 			struct labels options = take_named_labels(&rest, &name);

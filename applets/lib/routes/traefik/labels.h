@@ -18,7 +18,7 @@ void traefik_labels_sort(struct labels *labels);
 /* Returns the labels below a path such as "http.routers", without the path and its dot. A label
  * whose key is the path itself gets the key "". */
 struct labels traefik_labels_under(struct arena *a, const struct labels *labels, const char *path);
-/* Returns the first word of each key, once. */
+/* Returns the distinct first parts of the keys, up to the first dot. The labels must be sorted. */
 struct strings traefik_labels_names(struct arena *a, const struct labels *labels);
 /* Returns a label's value, or NULL. */
 const char *traefik_labels_get(const struct labels *labels, const char *key);
@@ -39,7 +39,9 @@ bool traefik_labels_has(const struct service_spec *spec, const char *prefix);
 
 #define TRAEFIK_MIDDLEWARES "traefik.http.middlewares."
 
-enum { TRAEFIK_OPTIONS_MAX = 256 }; /* per definition, which needs a label for each header */
+/* the most options of one definition, such as a middleware; each header that it sets is one
+ * option */
+enum { TRAEFIK_OPTIONS_MAX = 256 };
 
 enum traefik_kind {
 	TRAEFIK_MIDDLEWARE,
@@ -52,7 +54,9 @@ enum traefik_kind {
 /* A service that defines or uses a name. */
 struct traefik_party {
 	const char *stack; /* its stack, or NULL */
-	int is_new; /* deployed by a version that prefers its own stack's definitions */
+	/* true if the service was deployed by a version of swarmbox in which a stack's own
+	 * definitions hide those of other stacks */
+	int is_new;
 };
 
 /* Returns the service's struct traefik_party, in a. */
@@ -66,10 +70,12 @@ struct traefik_definition {
 	struct labels options; /* as "basicauth.users" */
 };
 
-/* What routers take from the swarm. Begins zeroed. */
+/* The swarm-wide settings and definitions, such as middlewares, that Traefik's routers may use.
+ * Begins zeroed. */
 struct traefik_shared {
 	const char *certificate; /* the default; NULL or "": not set */
-	const char *acme; /* for traefik_acme_add */
+	/* the swarm's settings for ordering certificates, as a list for traefik_acme_add */
+	const char *acme;
 	struct errmsg
 		/* why a file could not be read; it may protect any router, so none is served */
 		fault;
@@ -78,7 +84,9 @@ struct traefik_shared {
 	struct traefik_party user; /* the service whose routers are being converted */
 	struct strings domains; /* the tls.domains of all routers */
 	struct strings used; /* the middlewares that routers name */
-	struct labels servers; /* "SERVICE ADDRESS" of forward-auth -> the address that lb needs */
+	/* "SERVICE ADDRESS" -> the address in the form that lb needs, for each forward-auth address
+	 * in a service's labels */
+	struct labels servers;
 };
 
 /* Adds the service's definitions, unless its labels disable Traefik. Copies the texts into a. */

@@ -38,6 +38,7 @@ struct traefik_rule {
 bool traefik_rule_may_overlap(const struct traefik_rule *a, const struct traefik_rule *b);
 /* Returns a regular expression for exactly this text, without a blank, in a. */
 const char *traefik_rule_quote(struct arena *a, struct slice text);
-/* Returns the same regular expression without a blank or a control character, in a. */
+/* Returns a regular expression that is equivalent to `regex`, with blanks and control characters
+ * written as escapes; in a. */
 const char *traefik_rule_regex(struct arena *a, const char *regex);
 #endif

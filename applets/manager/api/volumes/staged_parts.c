@@ -202,8 +202,8 @@ static bool request_parts(struct call *c, const struct sequence_request *request
 			choose_database_way(c, request, part);
 	}
 	for (struct sequence_part *part = all; part < end; part++) {
-		/* The client must have staged exactly the parts that an earlier answer has
-		 * chosen. */
+		/* In the final request, the client must have uploaded exactly the parts that the
+		 * plan uses. It has learned these from the dry run (?try=1). */
 		if (!http_query_bool(c->query, "try") && part->is_unused == !!part->staged) {
 			fail(c, 409, "a part is missing, or the project has changed: try again");
 			return false;

@@ -185,7 +185,8 @@ static bool is_used_without_home(const struct state *s, const struct volume *v,
 {
 	if (!users->count || has_pinned_user(users))
 		return false;
-	/* The operator can still give up a home that lacks its data. */
+	/* Make an exception if the home node has lost its data, so that the operator can still give
+	 * that node up. */
 	if (volume_is_missing(volume_home(v)))
 		return false;
 	return pinned_writer(s, v, node_id) != NULL;
@@ -509,7 +510,8 @@ enum api_outcome volume_removal_delete(struct call *c)
 		event.copy_nodes = list_copy_nodes(c, v);
 	if (!why && event.deletes_files)
 		why = refuse_files(c, v, &event);
-	/* A prune has emptied the folder. If it cannot be deleted, the node only forgets it. */
+	/* With ?prune, the folder is already empty, so delete it too. If refuse_files forbids that,
+	 * the node only forgets the folder. */
 	if (!why && one && http_query_bool(c->query, "prune"))
 		event.deletes_files = !refuse_files(c, v, &event);
 	if (why)

@@ -141,7 +141,8 @@ enum task_place {
 	TASK_PLACE_SETTLED, /* the task has no node, or the data there is already classified */
 	TASK_PLACE_LAST_NODE, /* it waits for data that its replica had before the swarm knew v */
 	TASK_PLACE_BESIDE_HOME, /* it is on another node than the home */
-	TASK_PLACE_EMPTIED, /* its node has lost the data before its start, and another has some */
+	/* the task's node has lost the data before the task started, and another node has data */
+	TASK_PLACE_EMPTIED,
 	TASK_PLACE_NEW_HOME, /* it is on a node, and v has no home */
 };
 
@@ -159,7 +160,9 @@ static bool needs_last_node(const struct state *s, const struct volume *v, const
 		return false;
 	if (h)
 		return h->standing < HOLDER_LEFT;
-	/* A node whose list lacks the volume has none: the service has gained the mount since. */
+	/* The node is not known to have the volume, so wait only if it has never listed its
+	 * volumes. If it has, it has no such data: the service has gained the mount after the
+	 * replica ran there. */
 	if (n)
 		return !n->counted_era;
 	return (t->status.causes & CAUSE_HOME_AWAITED) != 0;
@@ -187,7 +190,8 @@ static enum task_place classify_task_place(const struct state *s, const struct v
 		return TASK_PLACE_LAST_NODE;
 	if (!task_occupies_node(t) || !n)
 		return TASK_PLACE_SETTLED;
-	/* On the home all is well, and on old data the task must stop (mounts/eviction.h). */
+	/* The node's data is already classified. If the node is the home, nothing needs to change.
+	 * If it has old data, mounts/eviction.h stops the task. */
 	if (h && h->standing != HOLDER_UNSORTED && h->standing != HOLDER_OWN)
 		return TASK_PLACE_SETTLED;
 	if (home && !h && has_rejoined_as_home(s, n, home))
@@ -239,7 +243,8 @@ static void follow_task(struct set_step *x, struct volume *v, const struct task 
 		members_holder(x, v, t->node_id)->standing = HOLDER_LEFT;
 		break;
 	case TASK_PLACE_NEW_HOME:
-		/* The task has waited in place, and has lost nothing. */
+		/* If the operator has chosen the former home's data again, the task has only waited
+		 * on that node, so no data was lost. */
 		if (is_chosen_again(x->state, v, volume_holder(v, t->node_id)))
 			v->loss = nullptr;
 		elect_home(x, v, t->node_id);
@@ -269,7 +274,8 @@ static bool has_given_up_home(const struct set_step *x, const struct volume *v)
 	/* A copy, or content that is being unpacked, shows that the volume had a home node. */
 	if (x->set->copy || v->former || v->arrival)
 		return true;
-	/* A move that the operator has begun since chooses its own source. */
+	/* If the operator has begun a move after `volume forget`, the move chooses the data to
+	 * continue with, so nothing is needed here. */
 	return is_forgotten(v) && x->set->operation.kind != OPERATION_MOVE;
 }
 
@@ -465,10 +471,12 @@ static void assume_lineage(const struct set_step *x, struct volume *v)
 {
 	if (v->lineage || !volume_home(v))
 		return;
-	/* Restored managers may yet learn from a node's report when the content began. */
+	/* Wait if the managers were restored from a backup: a node's report may still tell them the
+	 * real lineage. */
 	if (v->era != x->event->era)
 		return;
-	/* During an operation, and after one has failed, it is undecided which data is valid. */
+	/* Wait while an operation such as a move runs, or after one has failed: it is not yet known
+	 * which data is valid. */
 	if (x->set->operation.kind != OPERATION_NONE || v->err)
 		return;
 	const struct volume_copy *copy = whole_copy_find(x->state, v, x->set->copy);
@@ -509,7 +517,7 @@ static bool may_lack_file(const struct volume *v, const char *node_id)
 
 	if (!volume_is_file(v))
 		return false;
-	/* The swarm cannot create a socket or a pipe. */
+	/* Leave sockets and pipes out, because the swarm cannot create them on the node. */
 	if (volume_fixed_kind(v))
 		return false;
 	return !h || !h->is_seen;
@@ -527,7 +535,8 @@ void homes_choose_first(struct set_step *x, struct volume *v)
 	const char *node_id = state_node(x->state, x->event->node_id)->meta.id;
 
 	SET_ASSERT(x, !volume_home(v));
-	/* Unpacking without a source folder makes the node create an empty volume or file. */
+	/* Make the node create an empty volume or file first, if it may lack the file or has old
+	 * data. An unpack operation without a source folder does that. */
 	if (may_lack_file(v, node_id) || must_set_old_data_aside(x, volume_holder(v, node_id)))
 		operation_unpack(x, v, (struct volume_arrival){ .folder = nullptr });
 	begin_lineage_at(x, v, node_id);
@@ -559,7 +568,8 @@ void homes_start(struct set_step *x, struct volume *v)
 	SET_ASSERT(x, !volume_is_missing(volume_home(v)) && !v->arrival);
 	for (uint32_t i = 0; i < x->set->count; i++)
 		x->set->members[i]->turn = x->state->applied;
-	/* A final copy has all writes until now, however long the volume has been unused. */
+	/* No task has run since a final copy, so it has all writes until now, however old it is.
+	 * Advance its time before the new task makes it outdated. */
 	if (x->set->copy && x->set->copy->is_final)
 		x->set->copy->copied_at = x->wall_ns;
 	replication_outdate(x->set);

@@ -14,7 +14,8 @@ static bool is_mounted_by(const struct list *volumes, const struct volume *v)
 	return m && !m->is_of_group;
 }
 
-/* Returns when swarmbox.volume.wait lets all tasks that mount v start without files; 0: never. */
+/* Returns the time from which the label swarmbox.volume.wait lets all tasks that mount v start
+ * without v's files. Returns 0 if a task must wait without a limit. */
 static int64_t find_end_of_wait(const struct set_step *x, const struct volume *v)
 {
 	struct pinned_tasks it = {};
@@ -95,18 +96,22 @@ enum tie_arrival ties_plan_arrival(const struct set_step *x, const struct volume
 {
 	if (!persistent_is_tie(v->name) || !v->arrival)
 		return TIE_NEEDS_PATH;
-	/* Another folder that moves with v brings the path. */
+	/* The new home needs nothing if an overlapping folder moves together with v, because that
+	 * folder creates the path. */
 	if (has_overlap(x->set, v, !v->needs_files))
 		return TIE_NEEDS_NOTHING;
-	/* A move has checked its target's files before the tasks stopped. */
+	/* A move has already checked the files on its target, before the tasks stopped, so they
+	 * need no second check. */
 	if (!arrivals_is_failover(v))
 		return v->needs_files ? TIE_NEEDS_NOTHING : TIE_NEEDS_PATH;
-	/* The tasks that do not mount the path must not lose their failover for its sake. */
+	/* Require nothing if some tasks of these volumes do not mount the path. Missing files must
+	 * not undo the failover of those tasks. */
 	if (mount_users_do_without(x->arena, x->state, &x->set->names, v))
 		return TIE_NEEDS_NOTHING;
 	if (!v->needs_files)
 		return TIE_NEEDS_PATH;
-	/* Labels may let the tasks start without the files. */
+	/* The new home needs only the path if swarmbox.volume.wait lets the tasks start without the
+	 * files. */
 	return find_end_of_wait(x, v) ? TIE_NEEDS_PATH : TIE_NEEDS_FILES;
 }
 

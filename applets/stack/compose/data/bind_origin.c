@@ -46,10 +46,12 @@ bool bind_origin_joins(struct bind_walk *w, const struct declared_service *d,
 	/* The files have moved from this host to the volume's node, so the bind follows them. */
 	if (lies_within && volume_answer_holder(v, w->host->node_id))
 		return true;
-	/* Two writers of one path are kept separate: each host may have its own /srv/db. */
+	/* A writable bind of the same path on another host is separate data: each host may have its
+	 * own /srv/db. */
 	if (!bind->read_only && strcmp(name, bind->source) == 0)
 		return false;
-	/* The other host's files are meant unless this host has its own. */
+	/* The bind refers to the volume's files on the other node, unless this host is seen to have
+	 * its own files at the path. */
 	return !w->host->is_here || bind_walk_look(w, bind->source) != PATH_FILLED;
 }
 
@@ -67,7 +69,8 @@ static const char *find_overlapping_home(struct bind_walk *w, const struct decla
 
 enum new_path {
 	NEW_PATH_ELSEWHERE, /* it overlaps a folder on another node, and belongs there */
-	NEW_PATH_OF_SYSTEM, /* any host can make it, and it holds no data */
+	/* a path of the host's system: any host can create it, and it holds no data */
+	NEW_PATH_OF_SYSTEM,
 	NEW_PATH_LOCAL, /* it refers to the files of this host */
 	NEW_PATH_EMPTY, /* it can be created on any host */
 };

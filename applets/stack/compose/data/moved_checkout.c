@@ -12,7 +12,9 @@
 enum {
 	REPORT_WAIT_MS = 90000, /* a node may have to measure large volumes first */
 	REPORT_PAUSE_MS = 250,
-	EMPTY_LOOKS = 8, /* the managers store a report a moment after they have its sizes */
+	/* how often to poll if the old path exists again; the managers store a node's report a
+	 * moment after they have its sizes */
+	EMPTY_LOOKS = 8,
 };
 
 /* Returns the identity of the folder at `path`, in the form that the record stores for volume
@@ -50,8 +52,9 @@ void moved_checkout_note(struct release_plan *r)
 			continue;
 		const char *local = project_path_local(p, project_path_of_key(key));
 
-		/* In another checkout, the path may lead to a new folder in place of the moved
-		 * one. */
+		/* Record nothing if this checkout's path is not the recorded folder, unless
+		 * --folders was given: the recorded path may by now lead to a new folder in place
+		 * of the moved one. */
 		if (strcmp(p->edge->resolve(a, local), p->edge->resolve(a, name)) != 0 &&
 		    !r->options->folders.given)
 			continue;

@@ -225,8 +225,9 @@ static bool add_writable(struct lister *l, const char *top)
 		add_tracked(l, top, !exists || e.kind == TAR_FOLDER);
 		return true;
 	}
+	/* add_path may find a file missing. Such a file is simply no part of the release. */
 	if (exists && e.kind != TAR_FOLDER)
-		(void)add_path(l, top, 1); /* as below: a missing file is no part of the release */
+		(void)add_path(l, top, 1);
 	for (uint32_t i = 0; i < brought.count && exists && e.kind == TAR_FOLDER; i++)
 		(void)add_path(l, brought.items[i].key, 0);
 	return exists || !brought.count || labels_get(&brought, top);
@@ -391,7 +392,7 @@ static bool may_be_written(struct lister *l, const char *path)
 
 	if (!project_path_is_within_any(path, &l->written))
 		return false;
-	/* Tasks use another folder than this checkout's. */
+	/* Tasks cannot have written the file if they mount another folder than this checkout's. */
 	if (!release_plan_is_live(l->release, path))
 		return false;
 	/* Without git, we cannot tell whether the file is unchanged. */

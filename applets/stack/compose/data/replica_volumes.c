@@ -80,7 +80,9 @@ static void label_service(const struct project *p, struct declared_service *d,
 	strings_sort(&names);
 	for (uint32_t i = 0; i < names.count; i++)
 		label = arena_printf(a, "%s%s%s", label, i ? "," : "", names.items[i]);
-	if (*label || stored) /* without the label, the managers would keep the stored one */
+	/* set even an empty label if one is stored, because the managers would otherwise keep the
+	 * stored value */
+	if (*label || stored)
 		d->spec->labels = labels_with(a, &d->spec->labels, TOGETHER_LABEL, label);
 }
 

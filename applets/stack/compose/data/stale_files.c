@@ -36,11 +36,12 @@ struct stale_files {
 	/* the ids in `changed` whose file in this checkout has older content that was replaced
 	 * since */
 	struct strings former;
-	struct labels files; /* id in `changed` -> `file` of its struct payload, if known */
+	/* id in `changed` -> the source file that the managers have stored for it, if any */
+	struct labels files;
 	struct checkout_verdict verdict;
 	struct errmsg why; /* the reason for CHECKOUT_UNKNOWN */
 	bool is_up; /* the command is `up --no-recreate`, so these are the project's files */
-	int has_sent; /* the services may have changed since they were read */
+	int has_sent; /* changed files were sent, so the services must be read again */
 };
 
 static const struct list *references_of_kind(const struct container_spec *c, int kind)
@@ -204,7 +205,7 @@ static const char *path_in_container(const struct container_spec *c,
 enum file_change {
 	FILE_EDITED,
 	FILE_FORMER, /* the project has had this content, and has replaced it */
-	FILE_DOUBTFUL, /* the project's `up` may have read another file */
+	FILE_DOUBTFUL, /* the last `up` may have read another file for this secret or config */
 };
 
 static enum file_change classify_change(const struct stale_files *x, int kind,
@@ -215,8 +216,9 @@ static enum file_change classify_change(const struct stale_files *x, int kind,
 	/* For `up`, each difference is an edit, since `up` deploys what the checkout has. */
 	if (x->is_up)
 		return FILE_EDITED;
-	/* With -p alone, the command lacks the options and variables of the project's `up`. So it
-	 * is doubtful unless both have read the same file. */
+	/* With -p alone, this command lacks the options and variables of the project's last `up`,
+	 * and so may read another file for the secret or config. The change is doubtful unless both
+	 * have read the same file. */
 	if (!x->project->has_files && here->path &&
 	    !slice_is(slice_of(labels_get(&x->files, r->id)), here->file))
 		return FILE_DOUBTFUL;
