@@ -9,7 +9,7 @@
 
 enum {
 	INDEX_DIGITS = 12, /* at the beginning of an id */
-	LISTED_MAX = 200, /* the newest states, for a check */
+	LISTED_MAX = 200, /* the most snapshots of the state that a check lists, the newest ones */
 };
 
 struct save {
@@ -27,7 +27,7 @@ struct bucket {
 	const char *busy_volume, *huge_folder, *image_volume, *upgraded_image;
 	int spares_state; /* the damage is only in the other repositories */
 	struct labels failed_checks; /* repository -> "" or "failed" */
-	struct strings given_up; /* repositories */
+	struct strings given_up; /* the repositories whose backups the operator has given up */
 	/* the share of the data that the last check of the state's repository has read */
 	const char *share;
 };
@@ -200,7 +200,7 @@ static int save_in_bucket(struct host *host, struct bucket *b, const struct tran
 	struct content_copy copy = { 0 };
 
 	if (parts->kind == RESTIC_OWN_IMAGE && parts->target)
-		return 0; /* the registry has it */
+		return 0; /* nothing to save: a registry has the image */
 	if (b->is_full || host->is_full)
 		return ERR_FULL;
 	const int err = x->backup->is_captured ? take_captures(host, x->backup, &copy) :

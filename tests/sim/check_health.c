@@ -369,8 +369,8 @@ static bool is_lasting_fact(struct sim *sim, struct arena *a, const struct json 
 		return check_affinity_is_parted(sim, json_text(a, p, "object"));
 	if (problem_has(p, "rule", "project-copy")) /* it follows from the operator's files */
 		return true;
-	/* This follows from the operator's files, or from where the data is. The drill checks that
-	 * the forecast is right. */
+	/* Accept a warning about a future failover that follows from the operator's files, or from
+	 * where the data is. The simulated loss of a host checks that the prediction is right. */
 	if (problem_has(p, "rule", "failover"))
 		return problem_has(p, "severity", "notice") || count_fit_nodes(state) < 2 ||
 		       strstr(json_text(a, p, "text"), "could be older than " COPY_AGE_LABEL);
@@ -389,7 +389,8 @@ static bool is_lasting_fact(struct sim *sim, struct arena *a, const struct json 
 		       has_home_left(sim, json_text(a, p, "object"));
 	if (problem_has(p, "rule", "volume-choice") && sim->plan.has_volumes &&
 	    check_volumes_is_behind(sim, v))
-		return true; /* the choice is between data and a disk that may return */
+		/* the operator must choose between the data and a disk that may return */
+		return true;
 	/* Accept a choice between rival data: the managers record which data is newer only from
 	 * level 2 on, and only while tasks must follow the volume. */
 	if (problem_has(p, "rule", "volume-choice"))

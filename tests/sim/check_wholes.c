@@ -48,7 +48,8 @@ static bool is_project_split(const struct sim *sim, const char *project)
 	const struct project_record *r = state_project(&sim->checks.shadow, project);
 	unsigned hosts = 0;
 
-	if (r && r->move && r->move->state == PROJECT_MOVING) /* the move reunites it */
+	/* the move will bring the project together again */
+	if (r && r->move && r->move->state == PROJECT_MOVING)
 		return false;
 	for (struct map_entry *e = state_first(&sim->checks.shadow, OBJECT_SERVICE); e;
 	     e = map_next(e)) {

@@ -45,7 +45,9 @@ struct daemon_config {
 	 * without such a request, it waits for one while the data folder contains no node. */
 	struct slice request;
 	int joins;
-	int awaits_repair; /* `join` has started an existing node: it is "ready" at once */
+	/* `join` has started an existing node to rejoin its swarm; the daemon reports "ready" at
+	 * once */
+	int awaits_repair;
 	/* For a daemon that goes to the background: its options (detached.h). Else NULL. */
 	const char *background_options;
 	int has_taken_over; /* this service has stopped a daemon that ran in the background */
@@ -57,8 +59,8 @@ struct daemon_config {
 	 * a word. */
 	char token[TOKEN_TEXT_LEN + 2];
 	const char *availability;
-	/* With create: the new swarm's unlock key, or "". Later: the key that seals the data
-	 * folder. Wipe it. */
+	/* With `create`: the new swarm's unlock key, or "". Later: the key that encrypts the data
+	 * folder. Wipe it after use. */
 	char unlock_key[UNLOCK_TEXT_LEN + 1];
 	/* With create: given by the caller. Otherwise read from the data folder (node_file.h),
 	 * except node.begin, which the caller sets to RAFT_JOIN, or to RAFT_FORCE for this

@@ -28,8 +28,9 @@ static void set_engine_socket(struct daemon_config *c, const char *path, enum en
 	docker_socket_follow(c, docker_socket_is_ours(c));
 }
 
-/* Returns true if the path leads to a socket that comes later in the list. The node then stores the
- * later path, because installing Docker replaces the link. */
+/* Returns true if the path is a link to a later socket in usual_sockets, such as Docker's path to
+ * Podman's socket. The node then stores the later path, because installing Docker replaces the
+ * link. */
 static bool is_link_to_later(const char *path, size_t index)
 {
 	for (size_t i = index + 1; i < USUAL_SOCKETS; i++) {

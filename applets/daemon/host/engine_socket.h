@@ -1,9 +1,9 @@
 /* engine_socket.h - finds the container engine's socket, and keeps a node with its engine. I/O.
  *
  * A node's containers and volumes are in one engine. So a node keeps the engine that it had at
- * `init` or `join`, or else the first to answer afterwards. The file `engine` in its data
- * folder has that socket's path, and is empty while there is none. A node without the file uses
- * Docker's socket.
+ * `init` or `join`, or else the first engine that answers afterwards. The file `engine` in its data
+ * folder has the path of that engine's socket, and is empty until an engine has answered. A node
+ * without the file uses Docker's socket.
  *
  * docs/reference/install.md has the rules that users see.
  */

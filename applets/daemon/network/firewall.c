@@ -75,7 +75,8 @@ static int keep_settings(struct daemon_firewall *f)
 	struct errmsg msg = { { 0 } };
 	int result = raise_setting(IP_FORWARD, 1, &msg);
 
-	(void)raise_setting(CLOSE_WAIT, CLOSE_WAIT_S, NULL); /* few programs need it */
+	/* errors are ignored: few programs need this */
+	(void)raise_setting(CLOSE_WAIT, CLOSE_WAIT_S, NULL);
 	if (result < 0)
 		problems_set(f->problems, PROBLEM_FORWARDING, "net.ipv4.ip_forward", msg.text);
 	else if (f->has_ipv6 && raise_setting(IPV6_FORWARD, 1, &msg) < 0)
@@ -121,7 +122,8 @@ static uint64_t measure_legacy_filter(void)
 		return 0;
 	fd = socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0);
 	if (fd >= 0) {
-		(void)getsockopt(fd, IPPROTO_IP, GET_INFO, &info, &size); /* or it stays zero */
+		/* on failure, `info` stays zero */
+		(void)getsockopt(fd, IPPROTO_IP, GET_INFO, &info, &size);
 		close(fd);
 	}
 	return (uint64_t)info.bytes << 32 | (uint64_t)info.last[2] << 1 | 1;
@@ -262,7 +264,8 @@ void firewall_set(struct daemon_firewall *f, int families)
 	f->script.call = on_firewall_done;
 	f->script.context = f;
 	if (!network_start_program(f->network, &f->script, "/bin/sh", argv, f->output))
-		on_firewall_done(&f->script, NO_IPTABLES << 8); /* as waitpid gives it */
+		/* an exit status, encoded as by waitpid */
+		on_firewall_done(&f->script, NO_IPTABLES << 8);
 }
 
 void firewall_stop(struct daemon_firewall *f)

@@ -46,7 +46,8 @@ open_and_report_firewalld() {
 	[ -e /run/firewalld ] || return 0
 	if ! default=$(firewall-cmd --get-default-zone) ||
 		! zones=$(firewall-cmd --list-all-zones); then
-		# The folder outlives firewalld, so only its process proves a refusal.
+		# /run/firewalld remains after firewalld has stopped, so report a refusal only if
+		# its process runs.
 		if grep -qsx firewalld /proc/[0-9]*/comm; then echo "$IS_REFUSED"; fi
 		return 0
 	fi

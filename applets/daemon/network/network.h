@@ -36,10 +36,10 @@ struct daemon_network {
 	struct helpers *helpers;
 	const struct own_node *node;
 	struct netlink_watch links_watch;
-	int rules_fd; /* the socket for netlink_send_kept */
+	int rules_fd; /* the netlink socket for nftables rules, kept open by netlink_send_kept */
 	struct connections connections;
 	struct probe probe;
-	char tunnel_key[64]; /* public, in base64 */
+	char tunnel_key[64]; /* the tunnel's public key, in base64 */
 	struct loop_child check; /* the process that checks the network (doctor.c) */
 	uint64_t check_id; /* the id of the running EFFECT_CHECK, or 0 */
 	int check_output; /* the check's output, a file in memory */

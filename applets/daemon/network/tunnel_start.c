@@ -97,7 +97,8 @@ void network_resume_tunnel(struct daemon_network *n)
 	char path[HELPER_PATH_MAX];
 
 	network_follow_tunnel_key(n);
-	/* Keep another version's process until a manager answers, because its key may differ. */
+	/* Keep a tunnel process that another swarmbox version has started until a manager answers,
+	 * because its key may differ from ours. */
 	if (helper_process_find(n->config->run_dir, p->applet))
 		return;
 	name_public_key(p, path);

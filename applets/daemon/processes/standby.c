@@ -119,7 +119,7 @@ static void serve_without_daemon(struct standby *standby)
 {
 	struct daemon_config *c = standby->config;
 
-	(void)unlink(c->api_path); /* the daemon may have done that */
+	(void)unlink(c->api_path); /* the daemon may have removed it already */
 	if (c->engine_origin != ORIGIN_OPTION)
 		c->engine_origin = ORIGIN_NONE;
 	(void)engine_socket_choose(c, NULL); /* on failure, keep the last engine */
@@ -131,7 +131,7 @@ static void serve_without_daemon(struct standby *standby)
 				 fcntl(standby->listener, F_DUPFD_CLOEXEC, 0), NULL) == 0;
 	(void)api_server_adopt(&standby->server, SERVER_READING,
 			       fcntl(standby->reading, F_DUPFD_CLOEXEC, 0),
-			       NULL); /* there may be none */
+			       NULL); /* there may be no read-only socket */
 }
 
 /* ---- the daemon comes and goes ---- */
@@ -331,7 +331,8 @@ static int start_standby(struct standby *standby, struct errmsg *msg)
 
 	helper_process_netmap(standby->config->run_dir, path);
 	if (err == 0)
-		err = helper_take_over(path, "standby", msg); /* the lock stays until the end */
+		/* the lock is held until this process exits */
+		err = helper_take_over(path, "standby", msg);
 	if (err < 0)
 		return err;
 	standby->handler = (struct api_server_handler){ standby,
@@ -346,7 +347,8 @@ static int start_standby(struct standby *standby, struct errmsg *msg)
 	(void)engine_socket_choose(standby->config, NULL); /* the daemon reports errors */
 	watch_docker_socket(standby);
 	standby_path(standby->config->api_path, STANDBY_CONTROL, path);
-	(void)unlink(path); /* the predecessor may release its lock before its socket */
+	/* the previous standby may release its lock before it removes its socket */
+	(void)unlink(path);
 	int fd = sock_listen_unix(path, 0600, msg);
 
 	standby->control = (struct loop_watch){ .call = on_standby_asked, .context = standby };
@@ -359,11 +361,11 @@ int standby_run(struct daemon_config *c, pid_t daemon, int listener)
 	struct errmsg msg = { "" };
 	int listens = 0;
 
-	daemon_hide(); /* clients' requests pass through it */
+	daemon_hide(); /* protect this process's memory, through which clients' requests pass */
 	standby.config = c;
 	standby.listener = listener;
 	(void)getsockopt(STDOUT_FILENO, SOL_SOCKET, SO_ACCEPTCONN, &listens,
-			 &(socklen_t){ sizeof(listens) }); /* else it is no socket */
+			 &(socklen_t){ sizeof(listens) }); /* on failure, `listens` stays 0 */
 	standby.reading = listens ? STDOUT_FILENO : -1;
 	standby.alone_ms = clock_now_ms();
 	standby.tick = (struct loop_timer){ .call = on_standby_tick, .context = &standby };
@@ -371,7 +373,7 @@ int standby_run(struct daemon_config *c, pid_t daemon, int listener)
 	memset(standby.helpers, -1, sizeof(standby.helpers));
 	/* Keep SIGTERM's default action, so that the standby answers no request after it. */
 	(void)signal(SIGPIPE, SIG_IGN);
-	(void)program_installed_path(); /* resolve the path while the file exists */
+	(void)program_installed_path(); /* remember the binary's path while the file still exists */
 	int err = start_standby(&standby, &msg);
 
 	if (err >= 0) {

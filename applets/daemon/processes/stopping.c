@@ -50,7 +50,8 @@ static void on_lull_time(struct loop_timer *t)
 		return;
 	}
 	if (now_ms >= lull_ms)
-		api_server_hold(s->process->server); /* so no client begins a new series */
+		/* so no client begins a new series of requests */
+		api_server_hold(s->process->server);
 	finish_stopping(s);
 }
 
@@ -71,7 +72,8 @@ static void finish_in_lull(struct stopping *s)
 static bool is_stop_noted(const struct stopping *s)
 {
 	if (!s->node->is_manager)
-		return true; /* the worker's last report is sent before the process ends */
+		/* a worker need not wait: its last report is sent before the process ends */
+		return true;
 	const struct node *n = managing_own_node(s->managing);
 
 	return !n || n->description.is_stopped;
@@ -157,7 +159,8 @@ static void on_jobs_listed(struct loop_child *c, int status)
 	service_manager_unit_of(getpid(), unit);
 	const enum stop_reason told = service_manager_parse_jobs(buf_slice(&jobs), unit);
 
-	/* In a container, the helpers always exit too, so only a shutdown changes the reason. */
+	/* systemd's job list gives the reason for the stop. But STOP_ALL, as in a container, means
+	 * that the helpers exit too, so only a host shutdown overrides it. */
 	if (status == 0 && (s->reason != STOP_ALL || told == STOP_SHUTDOWN))
 		s->reason = told;
 	buf_done(&jobs);

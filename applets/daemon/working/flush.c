@@ -17,7 +17,7 @@ static void sync_disk_of(const char *folder)
 
 	if (fd < 0)
 		return;
-	(void)syncfs(fd); /* the error may be that of any other file */
+	(void)syncfs(fd); /* ignore errors, which may concern any other file on that disk */
 	close(fd);
 }
 
@@ -35,7 +35,7 @@ void flush_at_exit(struct arena *a, const struct flush_folders *folders)
 			continue;
 		sync_engines_disks(folders);
 		(void)unlink(arena_printf(a, "%s/%s", folders->copies, d.name));
-		(void)unlinkat(d.fd, d.name, 0); /* without the note, it means nothing */
+		(void)unlinkat(d.fd, d.name, 0); /* the volatile copy of the note */
 	}
 }
 
@@ -55,7 +55,7 @@ static int take_flush_step(struct arena *a, const struct flush_folders *folders,
 	if (step >= IMAGE_FLUSH_PULLED)
 		sync_engines_disks(folders);
 	if (step == IMAGE_FLUSH_PULLED && unlink(note) == 0) {
-		(void)unlink(volatile_note); /* a boot may have removed it */
+		(void)unlink(volatile_note); /* a reboot may have removed it */
 		sync_disk_of(folders->copies);
 	}
 	if ((access(volatile_note, F_OK) < 0 && file_read(note, FILE_PATH_MAX, torn, NULL) == 0) ||

@@ -9,7 +9,8 @@ int http_wire_read_body(struct lb_app *app, struct wire *w, struct http1_reader 
 	struct buf *copy = &app->http1.bytes;
 	int err = http1_read_body(reader, &in, &app->http1, piece);
 
-	if (w->in_len && !copy->len && piece->data.len) { /* wire_keep moves kept bytes */
+	/* copy first: wire_keep moves the buffered input */
+	if (w->in_len && !copy->len && piece->data.len) {
 		buf_add_slice(copy, piece->data);
 		piece->data = buf_slice(copy);
 	}

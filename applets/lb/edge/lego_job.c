@@ -17,7 +17,8 @@
 enum {
 	DEADLINE_MINUTES = 90, /* lego waits up to an hour for the slowest providers */
 	CHECK_AGAIN_MS = 60000, /* the pause after a failed check: the image may appear or change */
-	PEM_MAX = 24 << 10, /* in base64, it fits the keyring */
+	/* the most bytes of a chain and key; in base64, they must fit the keyring */
+	PEM_MAX = 24 << 10,
 };
 
 /* lego's latest Retry-After and log message. The child process keeps this up to date, so that the
@@ -136,7 +137,7 @@ int lb_poll_lego(struct lego_job *job, struct buf *pem, struct errmsg *msg)
 
 	if (is_running && clock_now_ms() < job->deadline_ms)
 		return ERR_MORE;
-	/* stays zero if lego has logged nothing */
+	/* `news` stays zero if lego has logged nothing */
 	(void)!pread(job->result_fd, &news, sizeof(news), 0);
 	job->told_s = news.told_s;
 	if (is_running) {

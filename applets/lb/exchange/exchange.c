@@ -15,7 +15,8 @@ enum {
 	SENDS_MAX = 2,
 	REFUSALS_MAX = 8, /* an HTTP/2 refusal within this many attempts is not a backend failure */
 	SHARED_TRIES_MAX = 3, /* attempts on connections that other requests opened */
-	FRESH_MS = 1000, /* no server closes a connection so soon after a response */
+	/* a connection that has been idle for less than this is assumed to be still open */
+	FRESH_MS = 1000,
 	/* extra time for each byte of a request's body: at least 100 bytes a second */
 	BYTE_MS = 10,
 	/* bytes that a client may send before lb reads them: one HTTP/2 window */
@@ -789,7 +790,8 @@ static uint64_t watch_exchange(struct lb_exchange *x)
 		return x->now_ms;
 	}
 	if (reason == LB_SLOW_BACKEND && (is_late || should_leave_backend(x))) {
-		/* The backend may still work on a request that has timed out. */
+		/* Do not repeat a request that has timed out after it was sent: the backend may
+		 * still be working on it. */
 		x->has_all_sent &= !is_late || !(state_of_stream(x->upstream) & STREAM_SENT);
 		fail_try(x, reason);
 		return x->now_ms;

@@ -196,7 +196,8 @@ void exchange_refuse(struct lb_exchange *x, enum lb_reason reason);
 /* Works like exchange_refuse, and adds one header field. */
 void exchange_refuse_with(struct lb_exchange *x, enum lb_reason reason, const char *name,
 			  struct slice value);
-/* Lets the same hook be called again after each `wake`, until the route's response-timeout. */
+/* Suspends the request in the current hook. That hook is called again after each `wake`, until the
+ * route's response-timeout. */
 void exchange_wait(struct lb_exchange *x);
 /* Sends another request, such as that of forward-auth, without a body to a backend of `pool`, with
  * the pool's retries and time limits but no hooks. Takes over the content of `request`. Meanwhile

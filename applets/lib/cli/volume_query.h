@@ -5,7 +5,8 @@
 #include "applets/lib/model/volume_answer.h"
 
 #define VOLUME_QUERY_ALL "/swarm/volumes"
-enum { VOLUME_QUERY_MEASURE_MS = 3000 }; /* for a command that only shows the sizes */
+/* how long a command that only shows volumes' sizes waits for the nodes to measure them */
+enum { VOLUME_QUERY_MEASURE_MS = 3000 };
 
 /* Both send GET path, and decode one volume or a list of struct volume_answer into a. They return
  * 0, or an error of cli_get with msg, and then *out is empty. */

@@ -149,7 +149,7 @@ void container_run_put_host(struct arena *a, struct json_writer *w, const struct
 	for (enum run_id id = 0; id < RUN_IDS; id++) {
 		const struct strings values = run_get(a, labels, id);
 
-		if (values.count && id != RUN_DOMAINNAME) /* a member of Config */
+		if (values.count && id != RUN_DOMAINNAME) /* Domainname belongs to Config instead */
 			put_run_option(a, w, id, &values);
 	}
 	put_run_devices(a, w, labels);

@@ -146,7 +146,8 @@ static void add_if_dropped(struct arena *a, const struct dropped_change *change,
 
 		d.title = find_title(a, former, had, d.name);
 		d.heir_title = find_title(a, next, heir, d.heir);
-		/* After the change, the plain alias refers to the new data. */
+		/* After the change, the anonymous volume's usual alias refers to the new volume, so
+		 * show the old one by an alias that stays valid. */
 		if (d.title != d.name && same)
 			d.title = persistent_lasting_alias(a, d.title, d.name);
 		d.fact = arena_printf(

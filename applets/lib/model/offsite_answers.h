@@ -11,7 +11,7 @@
 /* What it means for a backup run that it omits a volume, folder, dump or image. */
 enum offsite_gap {
 	GAP_NONE, /* it is saved, a label excludes it, or it has no lasting data */
-	GAP_NAMED, /* the run is not complete */
+	GAP_NAMED, /* the backup run is reported as incomplete, but the command succeeds */
 	/* the run is not complete, and the user expects the data to be saved: the command fails */
 	GAP_FAILING,
 };
@@ -30,7 +30,8 @@ struct offsite_part_status {
 	const char *outside; /* the path of a folder outside its project */
 	int is_loose; /* a folder that is not a volume */
 	int is_dumped; /* a dump has the volume's newest data */
-	const char *excused; /* why only that dump was saved */
+	/* the error of the volume's own backup, if the same run has saved its dump instead */
+	const char *excused;
 	int is_empty, had_files; /* it had no files; its previous backup had some */
 	const char *obstacle; /* what prevents a restore in place */
 };
@@ -42,7 +43,7 @@ struct offsite_repository_status {
 	/* errors of its last restore, and of its last check or pruning */
 	const char *restore_err, *err;
 	int is_reverting; /* a failed restore brings the former data back */
-	struct strings warnings; /* of its last restore */
+	struct strings warnings; /* the warnings of its last restore */
 };
 
 /* GET /swarm/offsite. It has no key or credentials. */
@@ -62,7 +63,9 @@ struct offsite_restore_answer {
 	struct strings notes;
 	int is_shortened; /* some notes are omitted; the preview has all of them */
 	/* These are NULL except in a preview: */
-	const struct strings *shared, *risks; /* the notes for which the POST needs ?yes=1 */
+	/* The notes for which the POST needs ?yes=1: who else may use the replaced data, and what a
+	 * dump may lose. */
+	const struct strings *shared, *risks;
 	const struct strings *services; /* names of the services that must run afterwards */
 	const struct strings *volumes; /* names of the volumes that get other content */
 };

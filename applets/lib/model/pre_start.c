@@ -45,7 +45,7 @@ static struct task_spec copy_inherited(struct arena *a, const struct task_spec *
 	static const char *const of_service[] = {
 		HOOKS_LABEL,	     RESTART_LABEL,	   RESTART_ALWAYS_LABEL,
 		RESTART_NEVER_LABEL, RESTART_HEALTH_LABEL, (RUN_PREFIX "expose"),
-		SHARE_VOLUMES_LABEL, /* the service's container passes these mounts on */
+		SHARE_VOLUMES_LABEL, /* a step gets these mounts through the service's container */
 	};
 	struct container_spec *c = arena_new(a, sizeof(*c));
 

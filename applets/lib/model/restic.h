@@ -32,7 +32,7 @@ enum restic_verb {
 	RESTIC_PRUNE, /* forgets snapshots, and frees their room */
 	RESTIC_CHECK, /* checks the structure, and reads a share of the data */
 	RESTIC_CAPTURE, /* snapshots the parts now, for a later RESTIC_SAVE with is_captured */
-	RESTIC_LOAD, /* pipes the fetched dump into the load command, at most once */
+	RESTIC_LOAD, /* pipes the fetched dump into the database's load command, at most once */
 	RESTIC_PROBE, /* only opens the repository, to tell whether the destination works */
 	/* For a restore test: */
 	/* Puts a file or folder into the job's staging folder, where a container can bind it. With
@@ -47,7 +47,7 @@ enum restic_kind {
 	/* a volume or folder; a fetch puts it into the job's staging folder, like an archive */
 	RESTIC_VOLUME,
 	RESTIC_DUMP, /* a fetch puts it into the staging folder, as an archive without files */
-	RESTIC_OWN_IMAGE, /* a fetch loads it, with its tags */
+	RESTIC_OWN_IMAGE, /* a container image; a fetch loads it into the engine, with its tags */
 	RESTIC_STATE,
 };
 
@@ -64,10 +64,11 @@ struct restic_part {
 	const char *task_id, *command;
 	/* RESTIC_LOAD: the dump's own command, whose success shows that the server has started. */
 	const char *probe;
-	/* for an image: a fetch gives it this name, unless another image has the name */
+	/* for an image: a name that the fetched image gets, unless another image has that name */
 	const char *alias;
 	int is_only_checked; /* a fetch makes sure that the part is whole, and discards it */
-	/* it may be huge: it is read while tasks write if necessary, and fetched to its own disk */
+	/* The folder may be huge. So a save reads it while tasks write if there is no space for a
+	 * consistent copy, and a fetch writes it directly to the folder's own disk. */
 	int may_be_live;
 	int is_dry_run; /* with is_only_checked: a fetch only checks that the target can take it */
 	/* the local driver's options for a fetched volume that binds a folder */
@@ -82,11 +83,13 @@ struct restic_part {
 
 /* Which swarm has made a snapshot of the state: see model/backup_origin.h. */
 struct restic_origin {
-	const char *writer; /* the name of the swarm that wrote it, or NULL if it had none */
+	/* the name of the swarm that wrote the snapshot, or NULL if that swarm had no name */
+	const char *writer;
 	int64_t run_at;
 	/* a swarm's name -> run_at of its last accepted backup (RFC 3339) */
 	struct labels accepted;
-	int64_t saved_at; /* only for RESTIC_LIST: the time by which its run had read all data */
+	/* only for RESTIC_LIST: the time by which the snapshot's backup run had read all data */
+	int64_t saved_at;
 };
 
 struct restic_order {
@@ -101,7 +104,9 @@ struct restic_order {
 	/* Snapshot ids: the one to fetch from, those to forget if they exist, or those that a check
 	 * looks for. */
 	struct strings snapshots;
-	const char *share; /* RESTIC_CHECK: "3/30" or RESTIC_NO_SHARE; NULL: all data */
+	/* RESTIC_CHECK: the fraction of the data to read, such as "3/30", or RESTIC_NO_SHARE; NULL:
+	 * all data */
+	const char *share;
 	int64_t run_at; /* RESTIC_SAVE: when its run began; the snapshot gets that as a tag */
 	struct strings tags; /* RESTIC_SAVE: additional tags */
 	int is_captured; /* RESTIC_SAVE: a RESTIC_CAPTURE of the same run has read the parts */
@@ -138,7 +143,8 @@ struct restic_report {
 	struct strings
 		image_volumes; /* RESTIC_CAPTURE of a dump: the VOLUMEs of its task's image */
 	struct strings unmounted; /* RESTIC_SAVE: the folders whose files lie on an absent disk */
-	struct strings uncaptured; /* RESTIC_SAVE: the parts with may_be_live, if read live */
+	/* RESTIC_SAVE: the folders that were read while tasks wrote to them (see may_be_live) */
+	struct strings uncaptured;
 	struct strings occupied; /* RESTIC_FETCH: those of the part's `vacant` that have data */
 };
 

@@ -56,10 +56,11 @@ enum holder_standing {
 /* What a node finds at a tie: a host path that tasks need, but keep no data in (persistent.h). The
  * swarm's own folders there are ignored. */
 enum tie_files {
-	TIE_UNKNOWN, /* it is not a tie, a boot empties it, or the node cannot tell */
+	TIE_UNKNOWN, /* the path is not a tie, or a reboot empties it, or the node cannot tell */
 	TIE_FILLED,
 	TIE_BARE, /* it has no file, or is missing */
-	TIE_UNMOUNTED, /* like TIE_BARE, and the path is on another disk than when it had files */
+	/* like TIE_BARE, and the path is now on another disk than when it had files */
+	TIE_UNMOUNTED,
 };
 
 struct volume_holder {
@@ -76,13 +77,18 @@ struct volume_holder {
 	/* For valid data, why the node lacks it now. For other data, why it could not be
 	 * deleted. */
 	const char *err;
-	struct strings displaced; /* folders on that host with content that was replaced */
-	uint64_t store; /* `store` of the last struct session_holdings that listed the volume */
-	/* For a project's `releases` (project.h): the versions whose file a task has changed. For
-	 * its writable folders: `left` of struct tracked_state (tracked.h). */
+	/* folders on that host with the volume's earlier content, which was replaced */
+	struct strings displaced;
+	/* the identity of the engine's volume folder when the node last listed this volume
+	 * (session_holdings.store) */
+	uint64_t store;
+	/* For a project's folder `releases` (project.h): the release versions whose file a task has
+	 * changed. For a project's writable folder: the paths that differ from the release's files
+	 * (tracked_state.left, tracked.h). */
 	struct strings edited;
 	int files; /* enum tie_files */
-	struct strings tracked; /* `versions` of struct tracked_state */
+	/* the versions of the release files that the folder has now (tracked_state.versions) */
+	struct strings tracked;
 	const char *device; /* the host's folder that the volume binds, or NULL */
 	int is_special; /* its path is a socket, a pipe or a device */
 	/* For a single file whose content the swarm has had on another host: its mtime at that
@@ -127,9 +133,10 @@ struct volume_former {
 struct volume_find {
 	const char *node_id;
 	const char *folder; /* in the node's DATA/copies */
-	struct strings volumes; /* all that the copy has */
+	struct strings volumes; /* the names of all volumes in the copy */
 	uint64_t generation, step;
-	int64_t copied_at, found_at; /* Unix ns */
+	/* when the copy was made, and when the leader learned of it; Unix ns */
+	int64_t copied_at, found_at;
 	/* the copy is of the node's own data: it has one of these volumes, in a matching version */
 	int is_own;
 };
@@ -144,7 +151,7 @@ enum volume_loss_cause {
 /* Records that tasks have continued without the newest data. */
 struct volume_loss {
 	int cause; /* enum volume_loss_cause */
-	int64_t at; /* Unix ns */
+	int64_t at; /* when the loss happened, in Unix ns */
 	const char *host; /* the host that had the newest data */
 	/* the time of the copy from which tasks continue, or 0 if they start empty */
 	int64_t copied_at;
@@ -153,7 +160,9 @@ struct volume_loss {
 struct volume {
 	struct meta meta; /* the id is volume_id(name) */
 	const char *name;
-	const char *key; /* what a project has last used it as (persistent.h); may be NULL */
+	/* what a project has last used the volume as, such as "shop:./data" (persistent.h); or
+	 * NULL */
+	const char *key;
 	struct labels labels; /* the last mount's labels, to create the volume on another node */
 	struct labels options; /* the last mount's options for the local driver */
 	struct list holders; /* struct volume_holder, in no order */
@@ -163,34 +172,39 @@ struct volume {
 	uint64_t since;
 	/* The generation with which its content began; earlier copies are of other data. */
 	uint64_t lineage;
-	uint64_t era; /* the era (see struct node) of the last generation */
-	uint64_t turn; /* log index at which a task was last assigned to it */
+	/* the era in which `generation` was issued; an era ends when the managers are restored
+	 * (struct node) */
+	uint64_t era;
+	uint64_t turn; /* the Raft log index at which a task was last assigned to the volume */
 	struct strings set; /* sorted names of the volumes that move together, including this one */
-	int is_released; /* no service has used it since its last task */
+	int is_released; /* no service has used the volume since its last task ended */
 	/* the folder for copies of the volumes in `set`, in a node's DATA/copies */
 	const char *folder;
-	struct volume_copy *copy; /* NULL: it is not copied. `restores` is not used */
-	struct volume_former *former; /* may be NULL */
+	/* the failover copy, or NULL without one; its `restores` is not used */
+	struct volume_copy *copy;
+	struct volume_former *former; /* the previous complete copy, or NULL */
 	/* struct volume_find, one for each node, until the leader has evaluated them */
 	struct list finds;
 	struct volume_move *move; /* the move in progress, or NULL */
-	const char *import; /* a user's request: the folder in DATA/copies with the new content */
-	const char *import_node; /* id of the node with that folder, if it replaces a lost node */
-	/* A copy that is newer than the data with which the operator continues. Its node unpacks
-	 * it, as data that was left behind. */
+	/* for a user's import: the folder in DATA/copies with the new content */
+	const char *import;
+	/* id of the node with the folder `import`, if that node replaces a lost home node */
+	const char *import_node;
+	/* A copy that is newer than the data with which the operator has chosen to continue. The
+	 * copy's node unpacks it, and keeps it as old data. */
 	struct volume_find *displaced;
 	struct volume_arrival *arrival; /* content that its node must still unpack, or NULL */
 	struct volume_loss *loss;
 	const char *err; /* why the last move, import or failover has failed; NULL: it has not */
-	int64_t failed_at; /* Unix ns */
+	int64_t failed_at; /* when `err` was set, in Unix ns */
 	/* The generation with which an import, a failover or an operator's choice has last replaced
 	 * its content; 0: never. */
 	uint64_t replaced;
 	/* Unix ns: the volumes in `set` are copied without delay until a copy is at least this
 	 * new */
 	int64_t copy_wanted_at;
-	/* for a host path without data: its tasks have had files there, and start only if it has
-	 * some */
+	/* For a host path in which tasks keep no data (a tie): its tasks have found files there
+	 * before, so they start only if the path has files. */
 	int needs_files;
 	/* The project that has last written to the volume. `writers` maps each service that has
 	 * written to it to that service's backup settings
@@ -263,8 +277,8 @@ struct volume_mark volume_mark_of_holding(const struct session_holding *in);
 /* Returns true if the host h lacks the volume's data, although the swarm relies on it. h may be
  * NULL. */
 bool volume_is_missing(const struct volume_holder *h);
-/* Returns true for a host path that tasks only need to read, if its node has no files there
- * although they need some. v may be NULL. */
+/* Returns true if v is a host path whose files tasks need (needs_files), but its node finds no
+ * files there. v may be NULL. */
 bool volume_lacks_files(const struct volume *v);
 /* Returns true if the data on the host h may be newer than the data that counts as valid, so that
  * the operator must choose. */

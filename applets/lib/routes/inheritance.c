@@ -99,8 +99,8 @@ static void relate_to_other(struct kinship *x, struct kin *k, struct kin *other)
 	other->visit = x->visit;
 	if (is_same_stack(k, other) != is_in_stack)
 		return;
-	/* Both routes have the same conditions. If they are in different stacks, claims.c adapts
-	 * the later one instead. */
+	/* Routes with the same conditions in one stack share a pool. If they are in different
+	 * stacks, neither inherits here: claims.c adapts the later route instead. */
 	if (strcmp(route->match, others->match) == 0) {
 		if (is_in_stack)
 			add_kin(x->arena, &k->mates, other);
@@ -134,7 +134,8 @@ static void find_other_owners(struct kinship *x, struct kin *k)
 		relate_at_host(x, k, arena_printf(x->arena, "*%s", host + strcspn(host, ".")));
 	}
 	relate_at_host(x, k, "");
-	/* A priority can also win the requests of a narrower host. */
+	/* A route with a priority may also take the requests of routes with a narrower host, so
+	 * compare it with all routes that have a priority. */
 	for (uint32_t i = 0; set->priority.given && i < x->count; i++)
 		if (x->all[i].own->set.priority.given)
 			relate_to_other(x, k, &x->all[i]);
@@ -246,9 +247,10 @@ static bool gains_protection(const struct kin *k, const struct lb_route *lender)
 	return false;
 }
 
-/* Returns the value for inheriting_route.only. A site's TLS and headers are inherited only within
- * its stack and its host, unless protection needs them: a password needs the TLS, and `allow` the
- * trusted proxies. */
+/* Returns which of the lender's settings k inherits, as the value for inheriting_route.only (0:
+ * all). TLS and header settings are inherited only by a route of the same service, or of the same
+ * stack and host. The exception is a route that inherits protection, because a password needs the
+ * TLS settings, and `allow` needs the trusted proxies. */
 static unsigned choose_inherited_traits(const struct kin *k, const struct kin *owner,
 					const struct lb_route *lender)
 {

@@ -34,7 +34,7 @@ struct inheritance_route {
 	const char *written;
 	const char *dropped; /* names of the restrictions that it drops, with commas; or NULL */
 	bool is_first; /* it is its service's first route, which has no name of its own */
-	/* if false, it stays unchanged, and `lacking` lists what it would inherit */
+	/* if false, the route stays unchanged, and `lacking` lists what it would inherit */
 	bool may_inherit;
 
 	/* The results, zeroed at first. The lists have sentences for the user. */

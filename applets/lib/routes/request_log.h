@@ -49,8 +49,8 @@ struct slice request_log_space_of(struct slice log_id);
 void request_log_begin_spooled(const char *log_id, enum request_series series, struct buf *out);
 /* Appends the start of an entry, up to the end of its time. */
 void request_log_begin_entry(int64_t wall_ns, struct buf *out);
-/* Appends an entry for requests that were not kept. route: a name that needs no escapes, or "" if
- * unknown. */
+/* Appends an entry that counts requests which were not logged. route: a name that needs no escapes,
+ * or "" if unknown. */
 void request_log_add_dropped(int64_t wall_ns, const char *route, uint64_t count, struct buf *out);
 /* Appends an entry as a frame of a log with timestamps (docker/logmux.h). */
 void request_log_add_frame(int64_t time_ns, struct slice entry, struct buf *out);

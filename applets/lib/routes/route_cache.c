@@ -112,7 +112,7 @@ bool route_cache_add(struct route_cache *cache, const struct service *s)
 	labelled_served(&scratch, s, cache->shared, &labelled);
 	routes->labelled = keep_labelled(&routes->arena, &labelled);
 	routes->parsed = arena_array(&routes->arena, labelled.texts.count, sizeof(void *));
-	for (uint32_t i = 0; i < labelled.texts.count; i++) /* after an error, NULL stays */
+	for (uint32_t i = 0; i < labelled.texts.count; i++) /* an invalid text leaves NULL */
 		(void)route_parse(labelled.texts.items[i], &routes->parsed[i], nullptr);
 	arena_done(&scratch);
 	map_set(&cache->services, slice_of(s->meta.id), routes);

@@ -84,8 +84,8 @@ void tool_policy_apply(struct arena *a, struct tool_program *p)
 
 /* ---- the login: registry_auth.h needs three functions of a command ---- */
 
-/* Returns a variable for the search of root's login. A system service lacks the variables for
- * root's folders, and sudo may keep another user's. */
+/* Returns an environment variable for finding root's registry login. The variables for root's
+ * folders are replaced, because a system service lacks them, and sudo may keep another user's. */
 static const char *get_login_variable(struct cli *cli, const char *name)
 {
 	if (strcmp(name, "HOME") == 0)

@@ -24,14 +24,16 @@ struct effect_requests {
 	uint64_t id;
 	char log_id[ID_LEN + 1]; /* see routes/request_log.h */
 	bool has_tail; /* begin with the last `tail` entries of each series */
-	bool is_past; /* the reader has not reached the end before */
+	bool is_past; /* true until the reader has reached the log's end for the first time */
 	uint64_t tail;
 	int64_t since_ns; /* leave out older entries */
 	struct request_cursor at;
 };
 
 struct event_requests {
-	uint64_t id; /* as in the effect; 0: no page, but new entries have been stored */
+	/* the id of the EFFECT_REQUESTS that this answers; 0 only announces that new entries were
+	 * stored */
+	uint64_t id;
 	struct slice frames; /* the entries in order of time, as a log with timestamps */
 	struct slice why; /* why the log cannot be read, or empty */
 	struct request_cursor next;

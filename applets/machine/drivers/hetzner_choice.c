@@ -8,7 +8,8 @@
 #include "applets/machine/rest.h"
 #include "base/timefmt.h"
 
-/* The default type costs at most this many times as much as the cheapest suitable one would. */
+/* If the user gives no server type, the chosen type may cost at most this many times the price of
+ * the cheapest suitable type, which may be sold out. */
 enum { DEFAULT_PRICE_FACTOR = 4 };
 
 /* A type in one of its locations. */
@@ -112,7 +113,7 @@ static int locate_neighbour(struct machine *m, const char **location, struct err
 					      (long long)driver_number(other, "ServerID")),
 				 &answer, msg);
 
-	if (err == ERR_NOT_FOUND) { /* it may be in another project */
+	if (err == ERR_NOT_FOUND) { /* the server may be in another Hetzner project */
 		*location = driver_text(other, "Location");
 		return 0;
 	}

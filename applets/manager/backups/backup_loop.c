@@ -362,7 +362,8 @@ static void list_repositories(struct backup_pass *backups, struct map *names)
 		const struct slice name = slice_of(coverage_repository(backups->arena, s));
 
 		map_set(&backups->deployed, name, NULL);
-		if (repository_stack(name.data)) /* even a stack without data can be restored */
+		/* include a stack without data: its services can be restored */
+		if (repository_stack(name.data))
 			map_set(names, name, NULL);
 	}
 	backups->covered = coverage_all(backups->arena, backups->state);

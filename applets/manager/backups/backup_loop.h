@@ -43,7 +43,7 @@
 /* Zeroed at first. */
 struct backup_loop {
 	uint64_t era; /* set by the caller: changes with each restore of the managers */
-	const char *node_id; /* set by the owner: the leader's node id; borrowed */
+	const char *node_id; /* set by the caller: the leader's node id; borrowed */
 	struct map reports; /* private: the jobs' reports, by the repository's id */
 	int64_t wake_ns; /* private: nothing is due before then */
 };

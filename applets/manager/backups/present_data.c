@@ -33,7 +33,8 @@ static struct strings list_guarded_by_dump(struct arena *a, const struct state *
 		const struct restore_request *request =
 			repository_find_request(r, RESTIC_VOLUME, all.items[i]);
 
-		/* The files of a volume that an earlier attempt has filled are the backup's. */
+		/* Do not guard a volume that an earlier attempt has restored: its files come from
+		 * the backup. */
 		if (!request || request->stage != OFFSITE_RESTORED)
 			guarded = strings_with(a, &guarded, all.items[i]);
 	}

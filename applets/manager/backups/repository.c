@@ -311,7 +311,7 @@ void repository_store_credentials(const struct state *s, struct txn *txn,
 
 	if (!set->credentials)
 		return;
-	if (old) { /* a secret's data never changes */
+	if (old) { /* a secret's data is immutable, so a new secret replaces the old one */
 		struct payload former = *old;
 
 		former.replaced = 1;

@@ -119,8 +119,8 @@ static enum name_meaning classify_name(const struct restore_planner *x, const st
 	 * is a request for a file, because only a volume has files. */
 	if (is_volume_of_dump(x, all))
 		return x->query->wants_file ? NAME_OF_VOLUME : NAME_OF_DUMP;
-	/* The name is ambiguous if both parts are of the same run, or both are still being
-	 * saved. */
+	/* The name is ambiguous if the dump and the volume are from the same backup run, or if
+	 * backups still include both. */
 	if (dump->run_at == volume->run_at)
 		return NAME_AMBIGUOUS;
 	if (coverage_is_saved(&x->covered, &all->dump.part) &&
@@ -196,7 +196,8 @@ static int request_if_lost(struct restore_planner *x, const char *name)
 
 	if (!v || !holder_is_lost(x->state, volume_home(v)))
 		return 0;
-	/* A volume's copy is newer than its backup, so that choice stays with the operator. */
+	/* Skip a volume with a failover copy. The copy is newer than the backup, so the operator
+	 * must choose between them. */
 	if (v->copy)
 		return 0;
 	/* The volume already gets new content. */
@@ -259,7 +260,8 @@ static int plan_database(struct restore_planner *x, const struct saved_part *par
 		return part->snapshot ? restore_planner_request_part(x, RESTIC_DUMP, name, name,
 								     part->snapshot) :
 					restore_database_refuse_partial_run(x, run, &alone);
-	/* The database gets the volumes that the dump would have emptied. */
+	/* Restore the database from its volumes instead: request each volume that its dump would
+	 * have emptied. */
 	for (uint32_t i = 0; run && i < run->parts.count && err == 0; i++) {
 		const struct offsite_run_part *p = LIST_AT(&run->parts, struct offsite_run_part, i);
 		const struct offsite_snapshot *snapshot = runs_snapshot(x->source, run, p);
@@ -285,7 +287,7 @@ static int check_new_volume(const struct restore_planner *x, const struct saved_
 	/* --as with the volume's own name means a plain restore. */
 	if (strcmp(as, part->part.name) == 0 || !state_volume(x->state, as))
 		return 0;
-	/* An earlier attempt of this restore has made that volume. */
+	/* The volume may exist if an earlier attempt of this restore has created it. */
 	if (repository_find_request(part->repository, RESTIC_VOLUME, as))
 		return 0;
 	return errmsg_set(x->msg, ERR_INVALID,

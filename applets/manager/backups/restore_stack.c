@@ -84,7 +84,8 @@ static enum part_fate classify_without_target(const struct restore_planner *x,
 	assert(*x->query->as);
 	if (part->kind == RESTIC_VOLUME && is_unused)
 		return FATE_UNUSED;
-	/* Both stacks may bind the same folder outside their checkouts. */
+	/* A folder outside the checkout is left unchanged, because both stacks may bind that same
+	 * folder. */
 	if (*part->name == '/' && data_writers_is_outside(part->key ? part->key : ""))
 		return FATE_OUTSIDE;
 	return FATE_NO_COUNTERPART;
@@ -98,7 +99,8 @@ static enum part_fate classify_part(const struct restore_planner *x,
 {
 	const bool is_unused = c && !c->service, is_in_place = !*x->query->as;
 
-	/* A dump does not fill a volume that its service no longer mounts; the user must know. */
+	/* Skip a part whose database is restored the other way (by dump, or by volumes). Add a note
+	 * if the service no longer mounts this volume, because the dump will not fill it. */
 	if (restore_database_is_passed_over(x, part, target))
 		return part->dump && is_unused && !x->undeleted ? FATE_UNUSED : FATE_OTHER_WAY;
 	/* A restore sets data back, but not the code that is running. */
@@ -227,7 +229,8 @@ static int choose_target_stack(struct restore_planner *x)
 					       .saved = x->source, .run = x->run };
 	const bool is_deployed = coverage_services(x->arena, x->state, x->target).count > 0;
 
-	/* Only the services of another stack tell where its data belongs. */
+	/* --as needs another deployed stack, because only its services show which volumes receive
+	 * the data. */
 	if (*q->as && (!is_deployed || strcmp(q->as, q->stack) == 0))
 		return errmsg_set(x->msg, ERR_INVALID,
 				  "%.255s must be another deployed project or stack: deploy it "
@@ -235,7 +238,8 @@ static int choose_target_stack(struct restore_planner *x)
 				  q->as);
 	if (is_deployed || !q->brings_services)
 		return 0;
-	/* A removed stack gets its services from the same run's state. */
+	/* The services of a removed stack are recreated from the swarm's state in the same backup
+	 * run. */
 	if (x->run->has_services && runs_find_state(x->state, x->run))
 		x->undeleted = x->run;
 	else

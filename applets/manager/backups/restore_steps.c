@@ -103,7 +103,8 @@ static void enter_stuck(struct repository *r)
 	r->requests.count = count;
 }
 
-/* Returns true if the step that the request has taken cannot be undone. */
+/* Returns true if the request has already changed a database or volume that has no former data to
+ * put back. */
 static bool is_irreversible(const struct restore_request *request)
 {
 	/* Loading a dump into a database's existing data cannot be undone. */
@@ -111,7 +112,7 @@ static bool is_irreversible(const struct restore_request *request)
 		return request->had_data;
 	if (request->part.kind != RESTIC_VOLUME || request->part.is_only_checked)
 		return false;
-	/* A volume was filled that had no data anywhere. */
+	/* The restore has filled a volume that had no data on any host. */
 	return request->stage >= OFFSITE_RESTORED && !request->had_data && !request->lost_home;
 }
 
@@ -342,7 +343,8 @@ static void begin_fetch(struct backup_pass *backups, struct repository *r,
 	if (part.kind == RESTIC_OWN_IMAGE && c && !c->earlier)
 		part.alias = c->service->spec.task_template.container_spec->image;
 	part.may_be_live = is_fetched_beside(backups, &part);
-	part.command = nullptr; /* a recovery's request still has the dump command */
+	/* a recovery's request still has the dump command, which a fetch does not need */
+	part.command = nullptr;
 	backup_jobs_begin(backups, r, node_id,
 			  (struct restic_order){ RESTIC_FETCH, .parts = { &part, 1 },
 						 .snapshots = { &request->snapshot, 1 } });
@@ -364,7 +366,8 @@ static void await_services(struct backup_pass *backups, struct repository *r)
 		const struct offsite_snapshot *snapshot = repository_newest(
 			r, RESTIC_OWN_IMAGE, c->part.name, r->restore.awaits_services);
 
-		/* A pushed image may have been saved again since. */
+		/* If the run lacks a pushed image, use a later snapshot: the image may have been
+		 * saved again since. */
 		if (!snapshot && !c->part.target)
 			snapshot = repository_newest(r, RESTIC_OWN_IMAGE, c->part.name, INT64_MAX);
 		if (snapshot && c->part.kind == RESTIC_OWN_IMAGE &&
@@ -483,7 +486,8 @@ static int wake_databases(struct backup_pass *backups, const struct repository *
 
 		if (!t || !in_place_is_set(&db->spec.task_template))
 			continue;
-		/* Its new task must not run before the volumes are replaced. */
+		/* Start the database only while the restore holds it back, because its new task
+		 * must not run before the volumes are replaced. */
 		if (!in_place_is_at_rest(t) || !restore_holds_find(backups->pass, t).why)
 			continue;
 		struct service woken = *db;
@@ -521,7 +525,9 @@ static void load_dump(struct backup_pass *backups, struct repository *r,
 		else
 			wait_or_fail(backups, r, request, err);
 	} else if (strcmp(t->node_id, request->node_id) != 0) {
-		request->stage = OFFSITE_WANTED; /* without a volume, its task may start anywhere */
+		/* fetch again: a database without a volume may start on another node than the
+		 * dump's */
+		request->stage = OFFSITE_WANTED;
 	} else {
 		struct restic_part part = { RESTIC_DUMP,
 					    request->part.name,
@@ -808,7 +814,8 @@ bool restore_steps_reopen(const struct state *s, struct repository *r)
 	return true;
 }
 
-/* Returns true while a recovery pauses after a failure. */
+/* Returns true while a recovery pauses after a failure. Once the pause is over, lets the recovery
+ * try again. */
 static bool rest_or_reopen(struct backup_pass *backups, struct repository *r)
 {
 	const uint64_t failures = r->restore.failures ? r->restore.failures - 1 : 0;
@@ -898,7 +905,8 @@ void restore_steps_abandon(struct repository *r)
 {
 	switch ((enum restore_phase)r->restore.phase) {
 	case RESTORE_FETCHING:
-		/* Nothing has changed, so services that have data keep running. */
+		/* No data has changed yet, so services that have data keep running. Those without
+		 * data stay stopped. */
 		if (r->restore.is_blank)
 			enter_stuck(r);
 		else
@@ -924,7 +932,8 @@ const char *restore_steps_cancel(struct arena *a, const struct state *s, struct 
 	switch ((enum restore_phase)r->restore.phase) {
 	case RESTORE_FETCHING:
 		r->restore_err = cancelled;
-		/* Services without data start only after a second cancel, except in a recovery. */
+		/* Services that have no data stay stopped until a second cancel, except in a
+		 * recovery. */
 		if (r->restore.is_blank && !repository_is_recovering(repository_plan(s), r))
 			enter_stuck(r);
 		else
@@ -944,7 +953,8 @@ const char *restore_steps_cancel(struct arena *a, const struct state *s, struct 
 				    "that node, or run the restore again",
 				    r->name);
 	case RESTORE_STUCK:
-		/* The user lets the services start as they are. */
+		/* Cancelling a stuck restore lets the services start on whatever data they have
+		 * now. */
 		r->restore_err = nullptr;
 		end_restore(r);
 		break;

@@ -15,7 +15,7 @@ struct node_problems {
 	struct map returns;
 };
 
-/* A problem in words. Nodes that report the very same problem share a finding. */
+/* A problem as `health` shows it. Nodes that report the very same problem share one finding. */
 struct node_finding {
 	enum severity severity;
 	const char *kind, *subject;

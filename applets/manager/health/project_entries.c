@@ -100,7 +100,7 @@ static bool has_volume_of_trouble(struct call *c, const struct project_trouble *
 }
 
 /* Returns true if a task of the service waits for a node. With needs_data, the task must also wait
- * for one of the trouble's volumes. */
+ * for one of the volumes in trouble->volumes. */
 static bool has_waiting_task(struct call *c, const struct project_trouble *trouble,
 			     const struct service *s, bool needs_data)
 {
@@ -206,7 +206,7 @@ static struct problem_answer describe_entry(struct call *c, const struct project
 		rule = RULE_VOLUME_LOSS;
 	else if (t->kind == TROUBLE_HOME_CLOSED)
 		rule = RULE_PLACEMENT;
-	volume_id(t->project, id); /* as in the project's record */
+	volume_id(t->project, id); /* the id of the project's record */
 	return (struct problem_answer){ .severity = (int)severity,
 					.rule = health_rules_name(rule, severity),
 					.object = id,
@@ -242,7 +242,7 @@ struct list project_entries_next(struct project_entries *x, struct call *c)
 struct list project_entries_of_node(struct call *c, const char *node_id)
 {
 	struct arena *a = c->turn->arena;
-	struct map owned = {}; /* a project's name -> struct strings: its volumes there */
+	struct map owned = {}; /* a project's name -> struct strings: its volumes on that node */
 
 	for (struct map_entry *e = state_first(c->turn->state, OBJECT_VOLUME); e; e = map_next(e)) {
 		const struct volume *v = state_entry(e);

@@ -14,7 +14,9 @@
 #include "applets/manager/pass/settled_one_off.h"
 #include "applets/manager/mounts/wanted_files.h"
 
-/* Between two requests of one deploy, the client asks a registry. */
+/* The longest pause between two requests that share a revision, while that revision is still
+ * deploying, and after it has ended. The first is long because the client may query a registry
+ * between two requests. */
 #define JOIN_DEPLOYING_NS (15 * SECOND_NS)
 #define JOIN_ENDED_NS	  (2 * SECOND_NS)
 
@@ -67,7 +69,9 @@ static void describe_transaction(const struct call *c, const struct revision *la
 		const struct service *recorded =
 			now && !*what ? revisions_namesake(last, now) : NULL;
 
-		/* The service has rolled itself back, and the corrected file confirms that. */
+		/* The stored service is unchanged, but differs from the last revision: it has
+		 * rolled itself back, and the user has corrected the file to match. Record that as
+		 * a change. */
 		if (recorded && context->is_batch &&
 		    difference_is_release(&recorded->spec, &now->spec))
 			what = difference_describe(context->arena, recorded, now);
@@ -317,7 +321,8 @@ static uint64_t record_release(struct call *c, const char *stack, const struct r
 	if (last && !revisions_has_services(context->state, stack) && !r.restores &&
 	    down_history_is_foreign(context, last)) {
 		down_history_end(context, stack);
-		r.number = last->number + 1; /* a transaction changes each id only once */
+		/* do not reuse a removed revision's id in the same transaction */
+		r.number = last->number + 1;
 		last = nullptr;
 	}
 	describe_transaction(c, last, &r);
@@ -338,7 +343,8 @@ static uint64_t record_release(struct call *c, const char *stack, const struct r
 		release_scope_add_repeated(context, last, &r);
 	if (!changes_files && !needs_revision(c, last, &r, routes))
 		return 0;
-	/* A route that a failed release has broken is still expected to work. */
+	/* With ?routes=keep, the routes that the last revision expected to work are still expected
+	 * to, even if a failed release has broken them. */
 	if (last && strcmp(routes, "keep") == 0)
 		r.routes = route_faults_add_working(context->arena, context->state,
 						    deploy_routes_records(context), stack,
@@ -425,14 +431,14 @@ const struct revision *revision_log_find_target(const struct state *s,
 	const struct revision *good = revisions_before(s, newest, REVISION_SUCCEEDED);
 	const struct revision *open = revisions_before(s, newest, REVISION_SUPERSEDED);
 
-	/* After a rollback that has not failed, the target could be the release that it has
-	 * undone. */
+	/* After a rollback that has not failed, there is no default target, because it could be the
+	 * release that the rollback has undone. */
 	if (newest->restores && newest->outcome != REVISION_FAILED)
 		return nullptr;
 	if (!good || !open)
 		return good ? good : open;
-	/* A rollback to a revision that had only started has failed: the leader continues to the
-	 * last success. */
+	/* If an automatic rollback to a revision that had only started has failed too, go further
+	 * back, to the last successful revision. */
 	if (newest->rolls_back && newest->restores)
 		return good;
 	/* `compose up -d` returns before the monitor period ends, so a user may mean a revision
@@ -470,7 +476,7 @@ struct strings revision_log_list_skips(struct arena *a, const struct state *s,
 	return all;
 }
 
-/* Appends the members that only the newest revision has. */
+/* Appends the JSON members that the API's answer has only for the newest revision. */
 static void add_newest_members(const struct api_context *context, const struct revision *r,
 			       struct body *b)
 {

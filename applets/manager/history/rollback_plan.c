@@ -193,7 +193,8 @@ static void restore_name(struct rollback *x, enum object_kind kind,
 	}
 	changed = *old;
 	changed.replaced = 0;
-	changed.sender = nullptr; /* that checkout's later files are not edits of this content */
+	/* later files from the checkout that sent this content must not count as edits of it */
+	changed.sender = nullptr;
 	changed.former = former;
 	draft_put(x->draft, kind, &changed);
 }
@@ -280,8 +281,9 @@ static void warn_of_network_settings(struct rollback *x, const struct network_sp
 	if (labels_get(&now.labels, PROJECT_NETWORK_LABEL) &&
 	    !slice_equal(slice_of(labels_get(&now.labels, VOLUME_STACK_LABEL)),
 			 slice_of(labels_get(&then->labels, VOLUME_STACK_LABEL))))
-		now.labels = then->labels; /* ignore a change of the owner */
-	if (is_composed) /* the hash covers a subnet that the user chose; ignore any other */
+		now.labels = then->labels; /* ignore that another project owns the network now */
+	/* PROJECT_HASH_LABEL covers a subnet that the user chose, so ignore an automatic subnet */
+	if (is_composed)
 		now.ipam.config = then->ipam.config;
 	if (model_equal(&network_spec_table, then, &now))
 		return;
@@ -370,7 +372,8 @@ static void create_network_again(struct rollback *x, const struct network_spec *
 {
 	struct network_spec again = *spec;
 
-	/* A shared network's owner has removed it, so it is created again as this stack's. */
+	/* If the network belonged to another project, which has removed it, create it again as this
+	 * stack's own. */
 	if (!belongs_to_target(x, &spec->labels)) {
 		again.labels = labels_without(x->arena, &again.labels, PROJECT_HASH_LABEL);
 		again.labels =
@@ -406,7 +409,7 @@ static int restore_network(struct rollback *x, struct service_spec *service,
 		return join_present_network(x, service, then, now);
 	}
 	t->target = spec->name;
-	/* The batch creates it already, for another service. */
+	/* The batch already creates this network, for another service. */
 	if (strings_have(&x->networks, spec->name))
 		return 0;
 	if (!was_declared(x, service, spec))
@@ -425,7 +428,7 @@ static bool has_deployed_replicas(const struct rollback *x, const char *name)
 			revisions_next(x->call->turn->state, x->target->stack, n);
 
 		if ((r->number != n + 1 && !*query_text(x->call, "only")) ||
-		    (r->services.count && !revisions_service(r, name)) || /* re-added later */
+		    (r->services.count && !revisions_service(r, name)) || /* added again later */
 		    slice_has_prefix(slice_of(labels_get(&r->changes, name)), "replicas"))
 			return true;
 	}
@@ -453,7 +456,8 @@ static bool has_same_repository(const struct rollback *x, const struct service *
 					    b->spec.task_template.container_spec->image);
 }
 
-/* Applies ?only=images. One of the services may be NULL. */
+/* With ?only=images, refuses any change of the service except its image's tag or digest. `now` or
+ * `wanted` may be NULL. */
 static int check_rollback_scope(const struct rollback *x, const char *name,
 				const struct service *now, const struct service *wanted)
 {
@@ -516,7 +520,8 @@ static void add_service_part(struct rollback *x, const struct service *now, stru
 		buf_add_str(&path, "/services/create?");
 	add_list_parameter(&path, "after", &wanted->start_after);
 	add_list_parameter(&path, "started", &wanted->start_only);
-	if (!has_same_repository(x, now, wanted)) /* else the present login is the newer one */
+	/* for the same repository, keep the current login, which is newer */
+	if (!has_same_repository(x, now, wanted))
 		add_list_parameter(&path, "registryAuth",
 				   &(struct strings){ &wanted->registry_auth, 1 });
 	struct service_spec spec = wanted->spec;
@@ -578,7 +583,7 @@ static bool keeps_force_update(const struct service *now, const struct service_s
 	/* A forced update would run a scheduled job. */
 	if (now->job_status)
 		return true;
-	/* A paused rollout starts again, with the revision's number of forced updates. */
+	/* A paused rollout should start again, so it gets the revision's force_update counter. */
 	if (update_state_is_paused(now))
 		return false;
 	return !difference_is_release(&now->spec, wanted);
@@ -590,7 +595,9 @@ static void keep_present_settings(struct rollback *x, const struct service *now,
 {
 	const bool is_automatic = x->newest->rolls_back && x->newest->outcome == REVISION_FAILED;
 
-	/* After the leader's own rollback, a retry must find the failed image again. */
+	/* A user's rollback keeps the current image ids (IMAGE_ENGINES_LABEL). An automatic
+	 * rollback restores the old ids, so that the next deploy sees the failed image as a change
+	 * again. */
 	if (!is_automatic)
 		image_version_carry(x->arena, &now->spec, wanted);
 	keep_present_scale(x, &now->spec.mode, wanted);
@@ -606,7 +613,8 @@ static int restore_service(struct rollback *x, const struct service *recorded)
 
 	(void)old_projects_convert(x->arena, x->call->turn->state, x->target, &today.spec);
 	if (now && !belongs_to_target(x, &now->spec.labels))
-		now = nullptr; /* the batch will refuse the name, which another owner has */
+		/* another stack has this name now; the batch will refuse to create the service */
+		now = nullptr;
 	if (strings_have(&x->target->one_offs, name)) {
 		spare_one_off(x, now, &today.spec);
 		return 0;
@@ -661,8 +669,8 @@ static void warn_of_dropped_data(const struct rollback *x)
 			const struct dropped *d = LIST_AT(&left, struct dropped, k);
 			const int is_persistent = state_volume(state, d->name) != NULL;
 
-			/* No import is advised: it would replace the data that the rollback uses
-			 * again. */
+			/* Unlike a deploy's warning, this one does not advise importing the dropped
+			 * data: that would replace the data that the rollback uses again. */
 			if (is_persistent || (d->heir && !host_path_is_of_system(d->name)))
 				warnings_add(x->call, "%s. %s", d->fact,
 					     is_persistent ?
@@ -734,7 +742,8 @@ static int plan_rollback(struct rollback *x)
 	return 0;
 }
 
-/* The page and its tokens never see the values of variables. */
+/* Returns true if the preview includes the services' specs. The web page and API tokens never get
+ * them, because specs contain the values of variables. */
 static bool shows_specs(struct call *c)
 {
 	return strcmp(query_text(c, "check"), "specs") == 0 && c->author.via != AUTHOR_LOGIN &&

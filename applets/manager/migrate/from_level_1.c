@@ -93,7 +93,7 @@ static struct slot_data find_slot_data(const struct task *t)
 	if (!t->copy)
 		return d;
 	d.copy = *t->copy;
-	if (has_failed_to_unpack(t)) { /* the slot returns to the node that it has left */
+	if (has_failed_to_unpack(t)) { /* the replica returns to its previous node */
 		d.home = d.copy.peer;
 		d.copy.generation = d.copy.restores;
 		d.copy.restores = 0;
@@ -152,7 +152,7 @@ static void take_slot_copy(struct pass *pass, struct volume *v, const struct tas
 	else if (d.copy.restores)
 		copy = (struct volume_copy){ d.copy.restores, d.home,
 					     .copied_at = d.copy.copied_at };
-	copy.is_only = 0; /* implied when the home reports no version counter */
+	copy.is_only = 0; /* a home node that reports no version counter implies this flag */
 	v->copy = model_copy(pass->arena, &volume_copy_table, &copy);
 }
 

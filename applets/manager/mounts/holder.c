@@ -84,7 +84,8 @@ static bool is_home_empty(const struct state *s, const struct volume *v)
 
 static bool may_have_written(const struct volume *v, const struct task *t)
 {
-	/* The task does not mount the volume. */
+	/* A volume in group_volumes only decides where the task runs; the task does not mount
+	 * it. */
 	if (group_has_volume(&t->group_volumes, v->name))
 		return false;
 	return t->running_at || task_has_begun(t) || task_has_succeeded(t);
@@ -115,14 +116,15 @@ static bool is_contender(const struct state *s, const struct volume *v,
 {
 	if (h->standing == HOLDER_HOME)
 		return true;
-	/* Data that cannot be ordered against the home's may be newer. */
+	/* Data whose age relative to the home node's data is unknown may be newer. */
 	if (volume_may_be_newer(h))
 		return true;
 	if (h->standing != HOLDER_OWN)
 		return false;
 	if (h->is_empty || h->is_shared)
 		return false;
-	/* Data that replicas have written may be the newest until a home has data of its own. */
+	/* Data that replicas have written may be the newest, unless the volume has a home node with
+	 * data. */
 	return is_unwritten(s, v);
 }
 
@@ -169,7 +171,8 @@ static bool is_waited_out(const struct state *s, const struct volume *v, const s
 		return false;
 	if (!pinned_minds_no_data(s, t))
 		return false;
-	/* Data that the task can use at once is still better than none. */
+	/* Skip this host only if the task cannot start there now: its data is still better than an
+	 * empty volume. */
 	return !may_run_at(s, t, h) || !node_query_is_open(state_node(s, h->node_id));
 }
 
@@ -237,7 +240,8 @@ static enum choice_kind classify_choice(const struct state *s, const struct volu
 	/* A label or the swarm's setting says that any data will do. */
 	if (pinned_minds_no_data(s, t))
 		return CHOICE_BEST_GUESS;
-	/* Replicas keep writing on each node, so no choice would last. */
+	/* If replicas keep writing to the volume on each node, an operator's choice would soon be
+	 * outdated, so do not ask. */
 	if (t && !is_home_contested && pinned_is_used_on_each_node(s, v))
 		return CHOICE_BEST_GUESS;
 	/* The task's constraints decide only if they admit exactly one of the hosts that may have
@@ -246,8 +250,8 @@ static enum choice_kind classify_choice(const struct state *s, const struct volu
 		return CHOICE_UNDECIDED;
 	if (!home)
 		return CHOICE_BY_CONSTRAINTS;
-	/* Constraints do not justify a start away from the home: no generation protects that
-	 * data. */
+	/* Constraints do not justify a start on another host than the home: no version counter
+	 * (generation) protects that host's data. */
 	if (c->fitting != home)
 		return CHOICE_UNDECIDED;
 	/* Constraints do not justify a start with an empty volume while another host has data. */

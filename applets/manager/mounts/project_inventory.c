@@ -87,7 +87,8 @@ static enum data_kind classify_data(struct arena *a, const struct volume *v, boo
 		return DATA_KIND_HOST_PATH;
 	if (!projects_owns_data(v->name))
 		return DATA_KIND_CHECKOUT;
-	/* The releases' folder also has the single files that containers may write to. */
+	/* The folder of the releases also holds single files that containers may write to. Once a
+	 * container has (v->project), the folder counts as the project's data. */
 	if (projects_is_releases(v->name) && !v->project)
 		return DATA_KIND_RELEASES;
 	return DATA_KIND_OWN_FOLDER;
@@ -194,8 +195,8 @@ static enum declared_as find_declaration(const struct list *all, const char *nam
 	return DECLARED_NOWHERE;
 }
 
-/* Returns true if the project may have mounted v. The managers do not track who mounts a volume on
- * shared storage. */
+/* Returns true if the project may have mounted v. That is always so for a volume on shared storage,
+ * because the managers do not track who mounts it. */
 static bool may_have_mounted(const struct volume *v, const char *project)
 {
 	for (uint32_t i = 0; i < v->holders.count; i++) {

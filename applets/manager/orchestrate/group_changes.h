@@ -7,7 +7,7 @@
 /* Zeroed at first. */
 struct group_changes {
 	struct map names; /* private: the names of the services whose groups have changed */
-	int has_groups; /* read: the state had groups in the last pass */
+	int has_groups; /* callers may read it: sidecar groups existed in the last pass */
 };
 
 void group_changes_done(struct group_changes *c);

@@ -10,13 +10,13 @@
 
 struct finished_replicas {
 	uint64_t count; /* the number of such replicas; if 0, the other members are not set */
-	uint64_t missing; /* those among them that count as due (service_count) */
+	uint64_t missing; /* how many of these replicas service_counts.due includes */
 	const struct task *first;
 	int is_interrupted; /* they were interrupted, rather than having exited */
 };
 
-/* Finds such replicas among `all`, the slots of the service's current run. An interruption takes
- * precedence over an exit. */
+/* Finds the replicas that stay down among `all`, the replicas of the service's current run. An
+ * interruption takes precedence over an exit. */
 struct finished_replicas finished_replicas_find(const struct pass *pass, const struct service *s,
 						const struct conditions *all);
 #endif

@@ -50,7 +50,8 @@ static struct strings list_all_contents(struct arena *a, const struct payload *p
 	return all;
 }
 
-/* Returns the hashes that `down` has noted for the secret's name. */
+/* Returns the hashes of the secret's earlier contents, which `down` has stored in the stack's
+ * newest revision. */
 static struct strings read_deleted_contents(struct arena *a, const struct state *s,
 					    const struct payload *heir)
 {

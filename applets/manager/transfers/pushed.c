@@ -14,8 +14,12 @@
 enum {
 	/* the number of workers that are asked for a pushed image before the managers */
 	SOURCE_WORKERS = 2,
-	SOURCE_LOOKS = 64, /* tasks of the service in which to look for workers without a report */
-	COPY_TARGETS_MAX = 3, /* nodes that try to get the second copy; all but one have failed */
+	/* the most tasks that are searched for a worker which has the image, but has not reported
+	 * yet */
+	SOURCE_LOOKS = 64,
+	/* the most nodes that try to get an image's second copy; another is added only after all
+	 * earlier ones have failed */
+	COPY_TARGETS_MAX = 3,
 	/* the most keys for one node, because they are sent in one message */
 	KEEP_MAX = 2 * SESSION_IMAGES_MAX,
 };
@@ -29,7 +33,8 @@ struct holding {
 struct pushed_node {
 	struct arena arena;
 	struct map holdings; /* key -> struct holding */
-	/* keys of image names that the node lacks, or has only locally; see struct session_image */
+	/* The keys (engine/own_tags.h) of the image names that the node's engine lacks, and of
+	 * those whose image was built or loaded there. */
 	struct map absent, local;
 };
 
@@ -343,7 +348,7 @@ static void add_worker_sources(struct transfer_plan *p, const struct state *s, c
 	}
 }
 
-/* Adds the workers that have run the service with its registry's image. */
+/* Adds as sources the workers that have run the service with an image from its registry. */
 static void add_lenders(struct transfer_plan *p, const struct state *s, const struct task *t,
 			const struct transfer *x, const struct strings *managers)
 {
@@ -363,9 +368,9 @@ static void add_lenders(struct transfer_plan *p, const struct state *s, const st
 	}
 }
 
-/* Only an image from a manager is tagged with its name on the receiving node. A node that already
- * has a copy under that name wants the original: another manager's copy may be older than its
- * own. */
+/* Only an image that comes from a manager is tagged with its name on the receiving node. If that
+ * node already has a copy under the name, only managers with the original image are offered as
+ * sources, because another manager's copy may be older than the node's. */
 void pushed_plan_fetch(struct transfer_plan *p, const struct state *s, const struct task *t,
 		       const struct strings *managers)
 {
@@ -397,8 +402,9 @@ void pushed_plan_fetch(struct transfer_plan *p, const struct state *s, const str
 
 /* ---- second copies ---- */
 
-/* Returns 2 if the node needs the image for a task anyway, 1 if it has another task of the
- * service, and so may see its images; else 0. */
+/* Rates the node as a target for the image's second copy. Returns 2 if the node needs the image for
+ * a task anyway, 1 if it runs another task of the service and may therefore see the service's
+ * images, and otherwise 0. */
 static int closeness_to_image(const struct state *s, const struct node *n,
 			      const struct retained_spec *need)
 {
@@ -454,7 +460,8 @@ static const struct node *find_sole_holder(const struct transfer_plan *p, const 
 	return NULL;
 }
 
-/* Maps each pushed id to a struct retained_spec: if possible, one whose service has the digest. */
+/* Maps the id of each pushed image to a struct retained_spec that uses it. Prefers a spec whose
+ * service has stored the digest of the image's configuration. */
 static void find_pushed_specs(struct arena *a, const struct state *s, struct map *specs)
 {
 	const struct list all = retained_specs_all(a, s);
@@ -509,8 +516,8 @@ static void plan_second_copy(struct transfer_plan *p, const struct state *s, con
 		(void)transfer_plan_add_both(p, x, source, best->meta.id);
 }
 
-/* Tells the node which images to keep. A manager's list also has the pushed images that it has not
- * reported, because it may know them by their ids. */
+/* Tells the node which images to keep. A manager's list also includes the needed pushed images that
+ * it has not reported, because its engine may have them under their ids alone. */
 static void plan_kept_images(struct transfer_plan *p, const struct map_entry *node, int is_manager)
 {
 	const struct pushed_node *n = node->value;

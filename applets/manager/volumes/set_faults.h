@@ -14,7 +14,8 @@
 
 /* Zeroed at first. */
 struct set_faults {
-	struct map texts; /* read: the name of the step's volume -> the result's `fault` */
+	/* callers may read it: a volume's name -> the message of the failed assertion */
+	struct map texts;
 	struct arena arena;
 };
 

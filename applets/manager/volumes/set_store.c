@@ -152,7 +152,8 @@ static bool is_claimed(struct pass *pass, const struct volume *v, const struct v
 static void add_companions(struct set_store *store, struct volume_set *set, int by_tasks,
 			   uint64_t era)
 {
-	struct map names = {}; /* of the set's volumes, each of which may list all others */
+	/* the names of the set's volumes; a map, because each volume may list all others */
+	struct map names = {};
 	uint32_t named = 0;
 
 	for (uint32_t i = 0; i < (by_tasks ? set->count : 1); i++) {
@@ -178,9 +179,9 @@ static void add_companions(struct set_store *store, struct volume_set *set, int 
 	map_done(&names);
 }
 
-/* Adds a planned task for each stopped service that mounts one of the set's volumes. Finding them
- * reads all services, so this is done only for a copy that no task wants, and with may_wait for a
- * volume that is lost or not in use. */
+/* Adds a planned task for each stopped service that mounts one of the set's volumes. The search
+ * reads all services, so it is done in only two cases: the volume has a copy that no current task
+ * asks for; or may_wait is set, and the volume is lost or not in use. */
 static void add_stopped_users(struct pass *pass, struct volume_set *set, int may_wait)
 {
 	for (uint32_t i = 0; i < set->count; i++) {
@@ -339,7 +340,8 @@ static void load_operation(struct volume_set *set)
 }
 
 /* Loads the event's volume with those that are copied and moved with it. Only the leader's check
- * regroups the volumes, but a waiting task and a forecast must see the same groups. */
+ * (SET_CHECK) stores a new grouping of the volumes. But the answers for a waiting task and for a
+ * prediction (SET_FORESEE) must use the same grouping. */
 static struct volume_set *load_set(struct set_store *store, const struct set_event *event)
 {
 	struct pass *pass = store->pass;
@@ -458,7 +460,7 @@ static bool needs_record(struct pass *pass, const struct volume *v)
 {
 	if (v->holders.count || v->finds.count)
 		return true;
-	/* The warning of its loss has not ended yet. */
+	/* Keep the record while `health` still warns of the volume's data loss. */
 	if (v->loss)
 		return true;
 	/* Keep the record while a task is pinned to v, because v's next version counter

@@ -25,10 +25,10 @@ const struct volume_set *set_store_find(struct set_store *store, const struct se
 /* Applies the event to its volume's set (volume_set_step). The result is all zero if set_store_find
  * finds none. */
 struct set_result set_store_submit(struct set_store *store, struct set_event event);
-/* Writes what has changed, and frees r. Returns the number of changes. The transaction must have
- * room for store->sets.count. */
+/* Adds the store's changes to the transaction, and frees the store. Returns the number of changes.
+ * The transaction must have room for store->sets.count. */
 uint32_t set_store_write(struct set_store *store);
-/* Frees r without writing. */
+/* Frees the store without writing its changes. */
 void set_store_done(struct set_store *store);
 /* These two return the result of a single event. The first stores nothing, and needs no
  * transaction. */

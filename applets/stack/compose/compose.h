@@ -95,7 +95,7 @@ struct compose_edge {
 	int (*finish)(struct cli *cli);
 	/* Waits like cli->wait, for use after a Ctrl-C. Another Ctrl-C ends the process. */
 	int (*pause)(struct cli *cli, uint64_t ms);
-	/* Returns 1 if a program on this computer already uses the published port. */
+	/* Returns true if a program on this computer already uses the published port. */
 	bool (*is_port_busy)(const struct port_config *port);
 	/* Forks a guard process, which calls `take` with signal 0 if this process dies. Each call
 	 * ends the previous guard, and take = NULL starts no new one. Returns 0, or an error with

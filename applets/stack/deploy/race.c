@@ -32,7 +32,7 @@ int race_explain_conflict(struct cli *cli, const struct stack *stack, const stru
 		return ERR_EXISTS;
 	state.replaced = replaced;
 	if (plan_deploy(cli->arena, stack, 0, &state, &now, msg) <
-	    0) /* its own error explains the conflict */
+	    0) /* the new plan's error explains the conflict */
 		return ERR_EXISTS;
 	OBJECTS_EACH(plan_step, step, &refused->steps) {
 		if (is_creation(step) && !creates_object(&now, step->about))

@@ -49,7 +49,7 @@ static int load_build_paths(struct loader *l, const struct yaml *value, void *to
 		const char *path = e->value, *text = arena_str(l->arena, e->key);
 
 		if (path && !*path && slice_is(value->key, "ssh"))
-			path = NULL; /* the agent's socket */
+			path = NULL; /* without a path, the build uses the SSH agent's socket */
 		if (path && !strchr(path, ':'))
 			path = files_path(l, l->source->dir, slice_of(path));
 		load_string(l, to,

@@ -55,7 +55,8 @@ static void attached_saw(struct bridges *bridges, struct worker_task *t, const s
 	note_resolver(bridges, t, c);
 	if (index == c->networks.count)
 		return;
-	/* Docker 28 gives a running container a random address. A stopped one may lack it. */
+	/* Docker 28 gives a running container a random MAC address. A stopped container may show
+	 * none; then keep the known address. */
 	if (*c->macs.items[index])
 		mac = container_mac_parse(slice_of(c->macs.items[index]));
 	if (!container_mac_is_free(mac, n->addresses.items[0]))

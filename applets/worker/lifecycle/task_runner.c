@@ -30,8 +30,8 @@ static void pump_queue(struct lifecycle *life, struct run_queue *q, const unsign
 
 static void pump_both_queues(struct lifecycle *life)
 {
-	/* Both queues can make room for each other: a stop is followed by a quick call, and a quick
-	 * call may lead to a stop. */
+	/* Repeat, because work in one queue may add work to the other: a slow stop is followed by a
+	 * quick call to the engine, and a quick call may lead to a stop. */
 	do {
 		pump_queue(life, &life->tasks->slow_run, &life->engine->slow, WORKER_SLOW_MAX);
 		pump_queue(life, &life->tasks->quick_run, &life->engine->quick, WORKER_CALLS_MAX);
@@ -115,7 +115,7 @@ static bool has_had_image(const struct task *t)
 /* Returns true if the managers believe that a container runs which this node does not have. */
 static bool is_end_unreported(const struct lifecycle *life, const struct worker_task *t)
 {
-	/* Only the engine's list shows what is missing. */
+	/* While the engine is not up, the node cannot know that a container is missing. */
 	if (life->engine->state != ENGINE_UP)
 		return false;
 	if (!t->spec->spec.container_spec)
@@ -211,13 +211,14 @@ void task_runner_assign(struct lifecycle *life, struct worker_task *t, const str
 	}
 	t->end_known = is_end_stored(t);
 	if (t->phase == PHASE_DEAD && !task_has_failed(t))
-		t->phase = PHASE_HELD; /* it was considered a container without a task */
-	/* Restored managers want the task again. The stop in progress must not be mistaken for a
-	 * `docker stop`. */
+		t->phase = PHASE_HELD; /* until now, its container was considered to have no task */
+	/* Managers that were restored from a backup want the task again while the node is stopping
+	 * it. That stop must not be mistaken for a user's `docker stop`. */
 	if (was_ending && t->restart.is_in_place && !task_must_stop(t))
 		restartable_halt(life->tasks, t, END_ORDERED);
 	task_observe(life->tasks, t, TASK_ACCEPTED);
-	/* The manager's last status may be outdated: an error of an engine that is back, say. */
+	/* Report the task's status again, because the managers' copy may be outdated. For example,
+	 * it may show an error of an engine that works again. */
 	if (news == ASSIGNED_FIRST || is_forgotten)
 		task_changed(life->tasks, t);
 	if (!t->spec->spec.container_spec && !task_has_failed(t) && !task_is_attachment(spec))

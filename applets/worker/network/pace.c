@@ -5,15 +5,19 @@
 #include "applets/lib/model/session.h"
 
 enum {
-	/* The pause between two probes of one peer, in heartbeats: */
-	BEATS_MIN = 7, /* with two rounds to confirm, a broken path is named within a minute */
-	BEATS_OF_PEER = 2, /* for each other node */
+	/* The shortest pause between two probes of one peer, in heartbeats. With two more rounds to
+	 * confirm it, a broken path is reported within a minute. */
+	BEATS_MIN = 7,
+	BEATS_OF_PEER = 2, /* in a larger swarm, that pause is this long for each other node */
 	REST_MAX_MS = 24 * 3600 * 1000,
 	/* the pause for a silent peer is the length of its silence divided by this */
 	SILENCE_PARTS = 8,
-	BEATS_OF_PROBE = 5, /* all nodes together make one probe in this time */
+	/* all nodes together send one probe of a service in this many heartbeats */
+	BEATS_OF_PROBE = 5,
 	FAULT_BEATS_MAX = 120,
-	ROUNDS_ALONE = 3, /* the probes of a swarm's only node do not leave its host */
+	/* the shortest pause between passes, in rounds; a swarm's only node uses just this, as its
+	 * probes do not leave the host */
+	ROUNDS_ALONE = 3,
 };
 
 /* Returns the heartbeat that the netmap states for a node, in ms. */
@@ -59,8 +63,8 @@ bool pace_asks(struct peer_pace *p, const struct probe_peer *peer, struct pace_t
 	return asks;
 }
 
-/* Returns the heartbeat interval, measured in batches of probes. A probe at a published port may
- * end on any node, so the longest heartbeat of all nodes is used. */
+/* Returns the heartbeat interval, measured in batches of probes. A probe of a published port may
+ * reach a task on any node, so the longest heartbeat of all nodes is used. */
 static uint64_t rounds_of_heartbeat(const struct data_plane *d)
 {
 	uint64_t longest_ms = 0;
@@ -110,7 +114,8 @@ bool pace_begin_round(struct pass_pace *p, const struct data_plane *d,
 
 void pace_end_pass(struct pass_pace *p, const struct data_plane *d, const struct netmap_node *own)
 {
-	/* After a change all nodes have probed at once. From then on they take turns. */
+	/* After a change, all nodes have probed at the same time. So the first pause depends on
+	 * this node's position in the list, and from then on the nodes take turns. */
 	const uint64_t nodes = p->turn ? d->nodes.node_count : (uint64_t)(own - d->nodes.nodes) + 1;
 	const uint64_t rest = p->probes * BEATS_OF_PROBE * rounds_of_heartbeat(d) * nodes;
 

@@ -24,7 +24,7 @@ enum {
 /* When to probe one other node. Zero the struct when that node has answered. */
 struct peer_pace {
 	uint64_t silent_ms; /* read-only: since when the peer has been silent, or 0 */
-	uint64_t again_ms; /* when to ask the silent peer */
+	uint64_t again_ms; /* when to probe the silent peer again */
 	uint32_t misses;
 };
 
@@ -46,7 +46,8 @@ bool pace_asks(struct peer_pace *p, const struct probe_peer *peer, struct pace_t
 /* The schedule of passes. A pass probes the services once, over several batches ("rounds") of
  * probes. Zeroed at first. */
 struct pass_pace {
-	bool is_invited; /* set by the caller: the rules of a node that we probe have changed */
+	/* set by the caller: the firewall rules of a node that we probe have changed */
+	bool is_invited;
 	uint64_t probes; /* the number of probes in this pass; the caller counts them */
 	bool is_passing; /* this and the next two fields are read-only for callers */
 	uint64_t since; /* the pass probes only the records that changed after this change number */

@@ -83,8 +83,9 @@ const char *data_plane_conflict(const struct data_plane *d, struct slice subnet)
 
 /* ---- the tables ---- */
 
-/* Containers can have link-local addresses in any network, so the rules for IPv6 exist wherever the
- * kernel has that family. A host's disable_ipv6 holds neither for them nor for its bridges. */
+/* Returns for how many IP families the node needs a table of rules. Containers can have link-local
+ * addresses in any network, so the rules for IPv6 exist wherever the kernel supports IPv6. A host's
+ * disable_ipv6 applies neither to containers nor to the host's bridges. */
 int tables_wanted(const struct data_plane *d)
 {
 	for (struct map_entry *e = map_first(&d->links); e; e = map_next(e)) {
@@ -136,8 +137,8 @@ bool paths_note_nodes(struct data_plane *d)
 	return has_moved;
 }
 
-/* Reports pairs of nodes without a common IP family. The node without IPv4 does this, because the
- * other node's version may be too old to. */
+/* Reports pairs of nodes without a common IP family. The node without IPv4 reports the pair,
+ * because the other node's version may be too old to do so. */
 static void name_lost_pairs(const struct data_plane *d, struct problems *problems)
 {
 	problems_clear(problems, PROBLEM_FAMILY, NULL);
@@ -163,7 +164,8 @@ struct ip data_plane_paths(struct data_plane *d, struct problems *problems)
 		problems_set(problems, PROBLEM_IPV6_RULES, "nftables", NULL);
 	else
 		problems_clear(problems, PROBLEM_IPV6_RULES, "nftables");
-	/* In the map's order, a public IPv6 address comes before a local one. */
+	/* The first match is the best, because the map sorts a public IPv6 address before a local
+	 * one. */
 	for (struct map_entry *e = map_first(&d->addresses); e && link; e = map_next(e)) {
 		const struct link_address *a = e->value;
 

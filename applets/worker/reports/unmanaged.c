@@ -137,7 +137,8 @@ void unmanaged_reply(struct unmanaged *unmanaged, const struct worker_tasks *tas
 		else
 			problems_set(&others, PROBLEM_COMPOSE, p->value, p->key);
 	}
-	/* The same list must not count as a change, which would be reported. */
+	/* Replace the stored list through problems_read, which counts a change only if the list
+	 * differs. Each change is reported to the leader. */
 	buf_init(&lines, PROBLEMS_TEXT_MAX);
 	problems_write(&others, &lines);
 	problems_read(&unmanaged->others, buf_slice(&lines));

@@ -92,7 +92,8 @@ check "a bridge's route" after "$(deletion route "$gate" 1)"
 check "neighbours" after "$(deletion neigh "$bridge" 1 nud permanent)"
 check "forwarding entries" after "bridge fdb show dev $vxlan | awk '/ dst / { print \$1 }' |
 	xargs -I % bridge fdb del % dev $vxlan self"
-# A killed engine leaves a dead container's port, whose address may pass to a task elsewhere.
+# A killed engine leaves a dead container's bridge port behind, while a task on another host may get
+# that container's address.
 mac=$(x 2 ip neigh show "$task" dev "$gate" | awk '{ print $3 }')
 check "a leftover port that sends from a task's address" after "
 	ip link add left up master $gate type veth peer name dead address $mac

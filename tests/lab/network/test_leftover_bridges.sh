@@ -12,7 +12,7 @@ web_of() { d 2 ps -aq -f "label=com.docker.swarm.service.name=$1_web"; }
 # hold NETWORK ADDRESS: runs a container outside any service on host 2, at that address of the
 # network.
 hold() { d 2 run -d --stop-signal KILL --name holder --network "$1" --ip "$2" lab/box; }
-# Each service reaches the other host's by its name.
+# Succeeds if web and client, which run on different hosts, reach each other by name.
 works() { compose "$1" exec -T client timeout 3 wget -qO- web/cgi-bin/who && compose "$1" exec -T web timeout 3 wget -qO- client/cgi-bin/who; }
 is_named() { has "h2: its engine cannot remove the bridge of network $1: .*restart the engine" sb 1 health; }
 restart_daemon() { sb_kill 2 TERM && start 2; }

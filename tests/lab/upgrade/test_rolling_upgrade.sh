@@ -61,8 +61,8 @@ is_whole() {
 	check "  copies continue" copies "$1"
 }
 
-# handover I: checks that host I's daemon passes the same to a new binary's test run as the release
-# does. The test binary records what it receives, and exits.
+# handover I: checks that host I's daemon passes the same input to a new binary's test run as the
+# last release does. The test binary records what it receives, and exits.
 handover() {
 	gcc -x c -include unistd.h -o "$LAB_TMP/probe" - <<<'int main(int n, char **argv) {
 		return execv("/usr/local/bin/handover", argv); }' &&

@@ -16,7 +16,8 @@ struct console {
 	struct arena *arena; /* lasts for the run */
 	struct buf *transcript;
 	const char *computer; /* the computer at which the operator types */
-	int has_stopped; /* the operator wants services to be down, so that is no problem */
+	/* the operator has stopped services on purpose, so their being down is no problem */
+	int has_stopped;
 };
 
 #define CONSOLE_FORMAT __attribute__((format(printf, 2, 3)))

@@ -14,8 +14,9 @@ enum { PERIODS_A_MINUTE = 60000 / SESSION_LOAD_MS, PERIOD_US = SESSION_LOAD_MS *
 enum { GOOD_MS = 2, ERROR_MS = 2000 }; /* response times: in the first bucket, and in the ninth */
 
 struct route_clients {
-	uint64_t rate, percent; /* requests a minute; the share that fails anyway */
-	uint64_t unserved_rate; /* further requests a minute */
+	/* requests a minute, and the percentage that fails even at a healthy task */
+	uint64_t rate, percent;
+	uint64_t unserved_rate; /* additional requests a minute that no task answers */
 };
 
 struct route_counters {
@@ -268,7 +269,7 @@ void balancer_keep_request(struct scenario *s, char *const *args)
 		host_deliver(host, 0, WORKER, &(struct event){ .kind = EVENT_REQUESTS });
 }
 
-/* Ignores the requested number of last entries (the tail), so the command must shorten the log
+/* Ignores the requested number of last entries (the tail), so the client must shorten the log
  * itself. */
 void balancer_read_requests(struct host *host, const struct effect_requests *x)
 {

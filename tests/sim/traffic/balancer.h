@@ -1,8 +1,9 @@
-/* balancer.h - the clients of routes, and the counters that each host's lb has of them. Pure.
+/* balancer.h - simulates the clients of routes, and each host's counters of their requests. Pure.
  *
- * A request goes to the open tasks in the host's own netmap, in turn. It gets a 5xx if there is no
- * such task, if the task's program is BUGGY (compose/programs.h), or by the step's share. As the
- * daemon does, a host gives its worker the counters and a load every SESSION_LOAD_MS.
+ * Requests go in turn to the tasks that accept connections according to the host's own netmap
+ * (routing table). A request gets a 5xx if there is no such task, or if the task's program is BUGGY
+ * (compose/programs.h). A scenario's step may also let a percentage of requests fail. As the daemon
+ * does, a host gives its worker the counters and a load every SESSION_LOAD_MS.
  */
 #ifndef SB_TESTS_SIM_TRAFFIC_BALANCER_H
 #define SB_TESTS_SIM_TRAFFIC_BALANCER_H
@@ -12,15 +13,15 @@ struct effect_requests;
 struct host;
 struct scenario;
 
-/* The step "HOST gets N requests a minute for ROUTE with P percent errors". It replaces that host's
- * last step for this name. A name stands for all routes that begin with it. */
+/* The step "HOST gets N requests a minute for ROUTE with P percent errors". It replaces the host's
+ * last such step for the same ROUTE. ROUTE stands for all routes whose names begin with it. */
 void balancer_send_requests(struct scenario *s, char *const *args);
 /* The step "HOST also gets N requests a minute for ROUTE that no task answers": lb counts them as
  * 4xx, and as unserved. Use it after the step above, because that step resets it. */
 void balancer_send_unserved(struct scenario *s, char *const *args);
 /* The step "each host gets N requests a second for SERVICE", for autoscaling. */
 void balancer_set_load(struct scenario *s, char *const *args);
-/* Answers EFFECT_TRAFFIC with the requests of that step. */
+/* Answers EFFECT_TRAFFIC with the requests that balancer_set_load has configured. */
 void balancer_tell_requests(struct host *host);
 /* The step "HOST keeps a request for PATH to SERVICE": adds an entry to its request log. */
 void balancer_keep_request(struct scenario *s, char *const *args);
@@ -30,7 +31,7 @@ void balancer_read_requests(struct host *host, const struct effect_requests *x);
 void balancer_restart(struct scenario *s, char *const *args);
 /* The step "the messages about answers are counted": shows those since the last such step. */
 void balancer_show_messages(struct scenario *s, char *const *args);
-/* Observes a message of a session. */
+/* Call it for each message of a session, so that balancer_show_messages can count them. */
 void balancer_note_message(struct host *host, struct slice message);
 void balancer_done(struct scenario *s);
 #endif

@@ -137,7 +137,7 @@ static _Noreturn void answer_a_job(int fd)
 	write_engine_answer(buf_slice(&request), &body);
 	dprintf(fd, "HTTP/1.1 %d X\r\nContent-Length: %zu\r\nConnection: close\r\n\r\n",
 		body.len ? 200 : 404, body.len);
-	(void)!write(fd, body.data, body.len); /* or the job fails */
+	(void)!write(fd, body.data, body.len); /* if this fails, so does the job */
 	_exit(0);
 }
 
@@ -444,7 +444,7 @@ static void restore_copy(void)
 	CHECK_INT(run_transfer(order_for_copy(), NULL), 0);
 	CHECK_STR(list_manifest(golden_read_path(bench_path("receiver/slot.1/manifest"))),
 		  list_released_files(with_blake2b));
-	if (copy == with_blake2b) /* the first release had no steps */
+	if (copy == with_blake2b) /* the first release's version files had no step counter */
 		golden_compare("the mark after a copy", golden_read(copy->mark),
 			       golden_read_path(bench_path("_data.generation")));
 }
@@ -579,8 +579,8 @@ TEST(a_node_reports_the_released_marks_of_a_volume_a_folder_and_a_copy)
 	}
 }
 
-/* Checks the volume as before a task's start, and returns the lineage id that the node then reports
- * for it. */
+/* Runs the check that precedes a task's start on the volume, and returns the lineage id that the
+ * node then reports for the volume. */
 static uint64_t start_in_line(uint64_t generation, uint64_t line)
 {
 	const char *name = "data.1";

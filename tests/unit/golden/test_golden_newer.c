@@ -146,7 +146,8 @@ static void check_agent_refused(struct relay_side *later, const char *magic, con
 	const char *address = relay.address;
 
 	relay_open(&relay);
-	io_clock_advance((uint64_t)LOG_BURST * LOG_EVERY_MS); /* other tests log such lines, too */
+	/* reset the log's rate limit, which other tests may have reached */
+	io_clock_advance((uint64_t)LOG_BURST * LOG_EVERY_MS);
 	agent_client_managers(&relay.nodes->agent, &(struct strings){ &address, 1 });
 	make_side_later(later, magic);
 	RELAY_WAIT(&relay, has_logged(line));

@@ -1,5 +1,6 @@
-/* A session's orders and reports, and the requests for certificates, have their released bytes:
- * tests/golden/README.md. Tasks, networks and nodes come from the release's saved state. */
+/* Checks that a session's orders and reports, and the requests for certificates, have the same
+ * bytes as in the releases (tests/golden/README.md). Tasks, networks and nodes come from the
+ * release's saved state. */
 #include <stdio.h>
 #include <string.h>
 #include "applets/daemon/store/identity.h"
@@ -394,7 +395,7 @@ static const char *describe_certificate(struct slice answer)
 	struct slice pem;
 	struct buf der;
 
-	(void)json_parse(&arena, answer, &root, NULL); /* or the result is empty */
+	(void)json_parse(&arena, answer, &root, NULL); /* on error, nothing is found */
 	pem = json_string(json_get(root, "Certificate"));
 	buf_init(&der, X509_DER_MAX);
 	if (pem_next(&pem, "CERTIFICATE", &der) == 0)

@@ -74,7 +74,8 @@ TEST(released_tasks_have_their_refusal_and_their_images_volumes)
 	CHECK(strings_have(&db->status.container_status->image_volumes, "/pg"));
 }
 
-/* With other values, the next `up` would deliver all files again, or set one aside. */
+/* If these fields had other values, the next `up` would send all files again, or rename one as a
+ * conflict. */
 TEST(a_released_record_knows_its_folders_import_and_the_earlier_file)
 {
 	begin_wiki_test();

@@ -5,9 +5,11 @@
 
 enum {
 	NAME_BYTES_MAX = 255,
-	TARGET_MAX = 4095, /* of a symbolic link in Linux */
-	LINK_HOPS_MAX = 8, /* through hard links that precede their targets */
-	ENTRY_BYTES_MIN = 16, /* in the manifest, without the three strings */
+	TARGET_MAX = 4095, /* the longest target of a symbolic link in Linux */
+	/* the longest chain of hard links that precede their targets in the archive */
+	LINK_HOPS_MAX = 8,
+	/* the least size of a manifest entry, without its name, attributes and data */
+	ENTRY_BYTES_MIN = 16,
 	IMPLIED_MODE = 0755,
 };
 

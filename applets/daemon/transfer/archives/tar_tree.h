@@ -52,7 +52,7 @@ struct tar_tree_config {
 	const struct tar_tree_sink *sink;
 	int (*keeps)(const char *attribute);
 	void *context; /* for the sink */
-	enum tar_tree_kind kind; /* of the volume */
+	enum tar_tree_kind kind; /* whether the volume is a folder or a file */
 };
 
 struct tar_tree {
@@ -65,7 +65,7 @@ struct tar_tree {
 	struct append_map names; /* path -> struct tar_node */
 	struct buf key, target, scratch; /* `key` is also the path of the open file */
 	struct tar_node *open; /* the file whose data is arriving, or NULL */
-	uint64_t filled; /* bytes of that file, so far */
+	uint64_t filled; /* the bytes of the file `open` that have arrived so far */
 	size_t manifest_bytes, memory_bytes; /* estimates */
 	int has_root;
 	char block[MANIFEST_BLOCK];

@@ -50,7 +50,7 @@ static void write_unpacked(void *context, struct slice bytes, uint64_t offset)
 	job_write(u->job, u->file_fd, bytes);
 	u->position = offset + bytes.len;
 	u->taken_bytes += (bytes.len + DISK_UNIT_BYTES - 1) / DISK_UNIT_BYTES * DISK_UNIT_BYTES;
-	if (u->position % MIRROR_WRITE_BEHIND_BYTES == 0) /* the last sync reports an error */
+	if (u->position % MIRROR_WRITE_BEHIND_BYTES == 0) /* the final sync reports any error */
 		(void)sync_file_range(u->file_fd, 0, 0, SYNC_FILE_RANGE_WRITE);
 }
 

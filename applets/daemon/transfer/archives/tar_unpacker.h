@@ -17,7 +17,7 @@ struct tar_unpacker {
 	bool is_bare_file; /* the archive has only one file, which becomes `top` itself */
 	struct tar_tree tree; /* callers may read this field and the next two */
 	uint64_t taken_bytes; /* the approximate disk space used */
-	const char *warning; /* or nullptr */
+	const char *warning; /* the first warning from setting a file's metadata, or nullptr */
 	int disk_fd, file_fd; /* private, as are the following */
 	uint64_t position;
 	char path[PATH_MAX], target[PATH_MAX];

@@ -14,7 +14,8 @@
 #define PACK_FIRST_SUFFIX ".pack1" /* only read */
 
 enum {
-	PACK_BYTES_MAX = 16 << 20, /* the blocks' total size; a rewrite needs that much space */
+	/* the most bytes of blocks in one pack; rewriting a pack needs that much free space */
+	PACK_BYTES_MAX = 16 << 20,
 	PACK_BLOCKS_MAX = 16384,
 	PACK_ROW = SHA256_LEN + 4,
 	PACK_END = 4 + SHA256_LEN,

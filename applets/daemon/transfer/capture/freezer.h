@@ -1,7 +1,7 @@
-/* freezer.h - stops the containers that write to volumes. I/O; an error ends the job.
+/* freezer.h - pauses the containers that write to volumes. I/O; an error ends the job.
  *
- * A task that keeps writing to files which had long been idle makes a freeze look at every file. On
- * tmpfs, each freeze reads all files.
+ * The pause ("freeze") is usually short. But if a task keeps writing to files that had long been
+ * unchanged, every file must be examined during the freeze. On tmpfs, each freeze reads all files.
  *
  * docs/reference/volumes.md has the rules that users see.
  */
@@ -16,6 +16,7 @@ struct capture;
 void freezer_freeze(struct capture *capture);
 /* Thaws the containers that freezer_freeze has frozen, and lets other jobs freeze them. */
 void freezer_release(struct capture *capture);
-/* Outside a job: thaws the containers, if the link exists. */
+/* For use outside a job: thaws the containers that `link` (a job's frozen_link) points to, if that
+ * link exists. */
 void freezer_thaw(const char *link);
 #endif

@@ -34,7 +34,8 @@ struct mover {
 	struct volume_file files[BATCH_MAX];
 	struct manifest_entry entries[BATCH_MAX];
 	uint32_t file_count, files_max;
-	struct slice blocks[WINDOW_BLOCKS]; /* of the offer: in `window`, or zeros */
+	/* the offered blocks; each points into `window`, or to the shared block of zeros */
+	struct slice blocks[WINDOW_BLOCKS];
 	uint32_t block_count;
 	uint64_t total_bytes; /* the total size of the files so far */
 	size_t window_used;
@@ -101,7 +102,8 @@ static void add_offered_file(struct mover *m, const struct volume_file *f, struc
 	struct job *job = m->copy->job;
 
 	if (S_ISREG(f->st.st_mode)) {
-		/* record no ctime, because relying on it would need a sync */
+		/* The final transfer records no ctime, because relying on it later would need a
+		 * sync. */
 		if (transfer_as_copy(job->order.what)->is_final)
 			e.numbers[ENTRY_STAMP] = 0;
 		struct volume_reader r = volume_reader_open(job, f, &e.numbers[ENTRY_STAMP]);
@@ -235,8 +237,8 @@ static void receive_offers(struct copy_job *copy, struct move_offer_reader *r)
 	peer_send(copy->peer, SLICE(""));
 }
 
-/* Stores a draft with only the volumes' names, so that stored_copies.c knows whose blocks these are
- * if the move is interrupted. */
+/* Stores a preliminary manifest (a draft) with only the volumes' names. If the move is interrupted,
+ * stored_copies.c then knows to which volumes the received blocks belong. */
 static void store_empty_draft(struct copy_job *copy, const struct transfer *x)
 {
 	struct buf names;
@@ -285,6 +287,7 @@ void move_job_fetch(struct copy_job *copy)
 		blocks_commit(copy->blocks, buf_slice(&r.manifest));
 	else
 		blocks_commit_draft(copy->blocks, buf_slice(&r.manifest));
-	copy_steps_report(copy, NULL, ""); /* a move checks the space when it unpacks */
+	/* no warning about space: a move checks it when it unpacks */
+	copy_steps_report(copy, NULL, "");
 	move_offer_done(&r);
 }

@@ -1,5 +1,5 @@
-/* Implements spool.h. A job that reads from another node must not reach the engine. So the later
- * exports come from a child, which can be asked for nothing but this image. */
+/* Implements spool.h. A job must give up its access to the engine before it reads from another
+ * node. So later exports come from a child process, which exports only this one image. */
 #include "applets/daemon/transfer/images/spool.h"
 #include <assert.h>
 #include <fcntl.h>
@@ -34,8 +34,9 @@ static _Noreturn void serve_exports(struct job *job, const char *id, int fds[SPO
 	rights_load_image(job);
 	for (int i = 0; i < SPOOL_ROUNDS && read(fds[i], &byte, 1) == 1; i++) {
 		engine_store_begin_turn(&store);
-		(void)engine_store_require_export(&store, id, -1); /* there is no other disk */
-		/* The parent notices what is missing. */
+		/* -1: only the engine's disk needs space */
+		(void)engine_store_require_export(&store, id, -1);
+		/* Errors are ignored: the parent process notices an incomplete export. */
 		(void)engine_store_export(job, id, pass_exported_piece, &fds[i], &ignored);
 		engine_store_end_turn(&store);
 		close(fds[i]);
@@ -84,7 +85,8 @@ void spool_init(struct spool *s, struct job *job, const char *id)
 	if (err < 0)
 		job_fail(err, "%s", why.text);
 	image_export_add_manifests(&s->export, &s->offer);
-	/* From this tag the leader learns how nodes can check the image. */
+	/* This tag reports the digest of the image's configuration to the leader. Receiving nodes
+	 * check the image by that digest. */
 	if (strcmp(s->offer.digest, id) != 0)
 		engine_store_tag(job, id, engine_store_name(job, OWN_TAG_CONFIG, s->offer.digest));
 	rights_send_image();
@@ -109,11 +111,12 @@ static int begin_spooling(struct spool *s)
 		needs_export |= o->layers[i].travels && !o->layers[i].kept.data;
 	room_require(s->job, s->fd,
 		     image_offer_totals(o).size + (needs_export ? s->export_bytes : 0));
-	(void)lseek(s->fd, 0, SEEK_SET); /* a file can seek */
+	(void)lseek(s->fd, 0, SEEK_SET); /* cannot fail on a regular file */
 	if (!needs_export)
 		return -1;
 	assert(s->exports < SPOOL_ROUNDS);
-	(void)send(s->exporters[s->exports], "", 1, MSG_NOSIGNAL); /* else the export is empty */
+	/* if this fails, the export is empty */
+	(void)send(s->exporters[s->exports], "", 1, MSG_NOSIGNAL);
 	return s->exporters[s->exports++];
 }
 
@@ -144,7 +147,7 @@ void spool_fill(struct spool *s)
 		in = (struct slice){ bytes, (size_t)n };
 	}
 	while (fd >= 0 && read(fd, bytes, sizeof(bytes)) > 0)
-		; /* to the export's end */
+		; /* read and discard the rest of the export */
 	tar_read_done(&picker.tar);
 }
 

@@ -7,7 +7,8 @@
 #define SB_APPLETS_TRANSFER_SPOOL_H
 #include "applets/daemon/transfer/images/engine_store.h"
 
-enum { SPOOL_ROUNDS = 2 }; /* a receiver asks for some layers, and perhaps for all */
+/* a receiver first asks for the layers that it lacks, and may then ask for all layers */
+enum { SPOOL_ROUNDS = 2 };
 
 struct spool {
 	struct image_offer offer;

@@ -48,7 +48,8 @@ struct owners owners_read(const char *engine_dir)
 		(void)snprintf(path, sizeof(path), "%s/etc/%s", host_root_path(),
 			       kind == OWNERS_USER ? "subuid" : "subgid");
 		buf_init(&text, SUBIDS_BYTES_MAX);
-		(void)file_read(path, text.max, &text, NULL); /* our image may not see it */
+		/* the file may be missing if swarmbox runs in a container */
+		(void)file_read(path, text.max, &text, NULL);
 		owners_parse(buf_slice(&text), cut_owner_id(&roots, '.'), o.ranges[kind]);
 		buf_done(&text);
 	}

@@ -10,8 +10,8 @@
 #include "base/slice.h"
 
 enum {
-	OWNERS_OF_HOST = 2100000000, /* above the ranges of SSSD and systemd-nspawn */
-	OWNERS_RANGES_MAX = 5, /* Docker's manual allows no more */
+	OWNERS_OF_HOST = 2100000000, /* an offset above the id ranges of SSSD and systemd-nspawn */
+	OWNERS_RANGES_MAX = 5, /* the most id ranges that Docker's manual allows */
 };
 
 enum owners_kind { OWNERS_USER, OWNERS_GROUP, OWNERS_KINDS };

@@ -211,7 +211,8 @@ static void open_job_tls(struct peer_connection *peer)
 	while (!tls_is_open(peer->tls))
 		move_records(peer);
 	forget_node_key(peer);
-	(void)receive_frame(peer, HELLO_MAX); /* only managers need the port's hello */
+	/* skip the cluster port's greeting, which only managers need */
+	(void)receive_frame(peer, HELLO_MAX);
 	if (!slice_is(slice_of(x->peer), tls_peer_name(peer->tls)))
 		job_fail(ERR_UNAVAILABLE, "another node answers");
 }

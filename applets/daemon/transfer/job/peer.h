@@ -22,7 +22,7 @@ struct peer_connection {
 	uint32_t anchor_count;
 	int fd; /* the accepted connection; for an archive: a blocking socket to the daemon */
 	struct tls *tls; /* the connection's TLS state, or NULL */
-	struct slice unread; /* records that have arrived */
+	struct slice unread; /* received TLS bytes that are not processed yet */
 	struct buf message; /* the last received message */
 	int is_accepted;
 };

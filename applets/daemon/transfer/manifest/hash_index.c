@@ -6,7 +6,7 @@
 enum { FIRST_SLOTS = 64, SLOTS_MAX = 1 << 30 };
 
 struct hash_index_slot {
-	uint32_t tag; /* 0: the slot is free */
+	uint32_t tag; /* a hash of the key, or 0 if the slot is free */
 	uint32_t position;
 };
 

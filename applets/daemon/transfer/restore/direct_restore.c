@@ -1,12 +1,13 @@
-/* Implements direct_restore.h.
+/* Implements direct_restore.h. FOLDER is the folder to restore, SLOT the transfer's staging folder,
+ * and ID the volume's id.
  *
  *	FOLDER.swarmbox-SLOT/files	restic's target
  *	FOLDER.swarmbox-SLOT/tree	the next content, once it is complete
  *	SLOT/beside.ID			a link to FOLDER.swarmbox-SLOT, for precopy_sweep
- *	SLOT/inode.ID			the tree's inode, in the format of a mark
+ *	SLOT/inode.ID			the tree's inode, in the format of a version file (mark)
  *
- * Easy to get wrong: the managers may repeat the order with another generation after the tree has
- * replaced the folder. The job detects this by the inode. */
+ * Easy to get wrong: the managers may repeat the order with another version counter (generation)
+ * after the tree has replaced the folder. The job detects this by the inode. */
 #include "applets/daemon/transfer/restore/direct_restore.h"
 #include <fcntl.h>
 #include <stdio.h>
@@ -71,7 +72,7 @@ const char *direct_restore_begin(struct job_volumes *volumes, const char *name)
 	if (!target && file_mkdirs(path_clean(a, name, SLICE("..")), 0755, &why) < 0)
 		job_fail(ERR_IO, "%s", why.text);
 	marks_make_store(volumes, name);
-	job_remove_tree(folder); /* left by this job before a restart */
+	job_remove_tree(folder); /* this job may have left the folder before a restart */
 	job_check(mkdir(folder, 0700), folder);
 	selinux_open_to_engine(folder);
 	job_check(mkdir(files, 0700), files);

@@ -1,13 +1,14 @@
-/* Implements staged_tree.h.
+/* Implements staged_tree.h. SLOT is the transfer's staging folder, PLACE the folder into which the
+ * archive is unpacked, and ID the volume's id.
  *
- *	SLOT/unpacked.ID	the place, or a link to it, which precopy_sweep follows
- *	SLOT/manifest		a link to the next file: the daemon keeps a slot that has one
- *	PLACE/manifest		is empty, and exists once the content is whole
+ *	SLOT/unpacked.ID	PLACE, or a link to it, which precopy_sweep follows
+ *	SLOT/manifest		a link to PLACE/manifest, so that the daemon keeps SLOT
+ *	PLACE/manifest		is empty, and exists once the content is complete
  *	PLACE/content		the volume's next folder or file
- *	SLOT/moved		which content has left the place, in the format of a mark
+ *	SLOT/moved		identifies the content that has left PLACE, in a mark's format
  *
- * Easy to get wrong: the slot must not pass for a copy without files, whose import empties a
- * volume. No job reads a manifest through a link. */
+ * Easy to get wrong: SLOT must not be mistaken for a copy without files, whose import would empty
+ * the volume. That is why its manifest is a link: no job reads a manifest through a link. */
 #include "applets/daemon/transfer/restore/staged_tree.h"
 #include <errno.h>
 #include <fcntl.h>
@@ -139,7 +140,8 @@ struct staged_tree_disk staged_tree_enter(struct job_volumes *volumes)
 				       (struct staged_tree_disk){};
 }
 
-/* Disks are identified by their size, as in job/room.c. */
+/* Two folders count as being on one disk if their file systems have the same size, as in
+ * job/room.c. */
 void staged_tree_require_room(struct job *job, const struct staged_tree_disk *disk, uint64_t bytes)
 {
 	if (!disk->path)
@@ -160,7 +162,8 @@ void staged_tree_commit(const char *inner)
 	char path[FILE_PATH_MAX];
 	struct errmsg why;
 
-	(void)snprintf(path, sizeof(path), STAGED_TREE_TOP "%s", inner); /* it has one name */
+	/* it fits, because `inner` has at most one file name */
+	(void)snprintf(path, sizeof(path), STAGED_TREE_TOP "%s", inner);
 	job_check(rename(path, STAGED_CONTENT), path);
 	if (file_write(STORED_COPY, SLICE(""), 0600, FILE_DURABLE, &why) < 0)
 		job_fail(ERR_IO, "%s", why.text);

@@ -22,7 +22,8 @@ struct job_volumes;
 
 /* The disk to which the import must copy the files. */
 struct staged_tree_disk {
-	const char *path; /* a folder on it; nullptr: a rename suffices, or we cannot tell */
+	/* a folder on that disk; nullptr if a rename suffices, or if the disk is unknown */
+	const char *path;
 	uint64_t size_bytes, left_bytes;
 };
 
@@ -39,7 +40,8 @@ void staged_tree_commit(const char *inner);
 struct staged_tree {
 	/* the folder with the unpacked archive, or nullptr if the volume has no complete one */
 	const char *place;
-	const char *content; /* the folder or file; nullptr: an earlier job has taken it */
+	/* the unpacked folder or file, or nullptr if an earlier job has moved it away */
+	const char *content;
 	bool is_file;
 };
 
@@ -49,7 +51,8 @@ struct staged_tree staged_tree_find(struct job_volumes *volumes);
 /* Returns true if the content has become that of the volume at `root`. The managers may repeat the
  * order with another generation. */
 bool staged_tree_is_in_place(struct job_volumes *volumes, const char *root);
-/* Renames the content to marks_fresh. Returns false if that is on another file system. */
+/* Renames the unpacked content to the folder for the volume's new content (marks_fresh). Returns
+ * false if that folder is on another file system. */
 [[nodiscard]] bool staged_tree_move(struct job_volumes *volumes, const struct staged_tree *staged,
 				    const char *root);
 #endif

@@ -93,7 +93,9 @@ static bool is_backup_declined(const struct json *labels, const char *target)
 	return slice_is(json_string(json_get(labels, BACKUP_LABEL)), "off");
 }
 
-/* Returns true for the bind of the container that has made the mount, or of a dependent. */
+/* Returns true if the bind `mount` is meant to see the container-made mount m: it has the same
+ * source as the bind through which m was made, or it has shared or slave propagation. Returns false
+ * if m may be a disk. */
 static bool expects_mount(struct arena *a, const struct json *mount,
 			  const struct container_mount *m)
 {

@@ -29,7 +29,8 @@ enum image_offer_step {
 
 enum {
 	IMAGE_LAYERS_MAX = 256, /* the engines allow about 128 */
-	IMAGE_CONFIG_MAX = 1 << 20, /* also for an offer's text */
+	/* the most bytes of an image's configuration, and of an offer's text */
+	IMAGE_CONFIG_MAX = 1 << 20,
 	/* the sender's index and manifest, and the two originals that it has kept in annotations */
 	IMAGE_MANIFESTS_MAX = 4,
 };
@@ -62,7 +63,7 @@ struct image_layer {
 };
 
 struct image_offer {
-	struct slice config; /* not a part of the offer's text */
+	struct slice config; /* the image's configuration; not part of the offer's text */
 	const char *digest; /* the configuration's digest, which is the same in all stores */
 	const char *architecture, *created;
 	struct image_layer *layers;

@@ -19,7 +19,7 @@ struct chain_writer {
 	struct traefik_chain chain;
 	struct buf text;
 	struct errmsg why; /* the first error */
-	const char *name, *type; /* of the present middleware */
+	const char *name, *type; /* the name and type of the current middleware */
 	struct labels options; /* its options, without the type */
 	int is_response; /* in the second pass, which writes the response's settings */
 	enum path_stage path_stage;
@@ -436,7 +436,8 @@ static const char *word_of_option(struct chain_writer *w, const char *key)
 		*to++ = '2';
 		*to++ = '0';
 	}
-	return *word ? word : "$_"; /* an unknown group expands to nothing */
+	/* stands for an empty value: "$_" is an unknown regex group, which expands to nothing */
+	return *word ? word : "$_";
 }
 
 /* Returns "REGEX REPLACEMENT". */

@@ -551,7 +551,8 @@ static const struct claims *claim_and_warn(struct call *c, struct service *servi
 void deploy_routes_of_rollback(struct call *c, struct service *service)
 {
 	if (labelled_has_routes(&service->spec))
-		(void)claim_and_warn(c, service); /* no rule about routes stops a rollback */
+		/* conflicts between routes never stop a rollback */
+		(void)claim_and_warn(c, service);
 }
 
 /* Returns true if the task refuses connections for another reason than a slow start. While the port

@@ -56,7 +56,8 @@ static int check_archive_node(struct call *c, const struct volume *v, const char
 		fail(c, 400, "volume %s has a device or a driver: use the tools of that storage",
 		     c->ref);
 	else if (!n || !assignments_session(c->turn->dispatch, node_id).id)
-		fail(c, n && n->status.state != NODE_DOWN ? 503 : 409, /* e.g. after an election */
+		/* 503: it may reconnect, as after an election */
+		fail(c, n && n->status.state != NODE_DOWN ? 503 : 409,
 		     "%s, the host for volume %s, is not connected: %s", host, c->ref, way_out);
 	else if (h && h->standing == HOLDER_DOOMED)
 		fail(c, 409, "volume %s is being removed from %s", c->ref, host);

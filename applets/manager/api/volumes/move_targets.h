@@ -14,8 +14,9 @@ struct move_search {
 	struct strings volumes;
 	struct strings avoided;
 	const char *preferred;
-	const char *emptied; /* as in move_check_find_obstacle */
-	struct strings planned; /* a node for each service that earlier moves will bring there */
+	const char *emptied; /* a node that the other projects are leaving, too, or NULL */
+	/* the target nodes of moves that are already planned, repeated for each service */
+	struct strings planned;
 };
 
 /* move_targets_refuse_node returns why nothing can move to that node. move_targets_refuse_volume

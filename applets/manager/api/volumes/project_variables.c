@@ -40,7 +40,7 @@ static void write_saved_names(struct json_writer *w, struct slice rest)
 		struct slice name = slice_trim((struct slice){ rest.data, end });
 
 		if (end >= slice_find(rest, '\n') || slice_has_prefix(name, "#")) {
-			(void)slice_cut(&rest, '\n'); /* this line sets nothing */
+			(void)slice_cut(&rest, '\n'); /* skip a line that sets no variable */
 			continue;
 		}
 		rest = slice_skip(rest, end + 1);

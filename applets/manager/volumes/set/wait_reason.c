@@ -77,7 +77,7 @@ static bool is_backup_useful(const struct volume *v, const struct failover *f, i
 {
 	if (!run_at || v->arrival)
 		return false;
-	/* No restore fills a device that the volume mounts. */
+	/* A backup cannot be restored into a volume that mounts a device. */
 	if (labels_get(&v->options, "device") && !volume_bind_device(&v->options))
 		return false;
 	if (!f->copy || f->lacking)
@@ -120,7 +120,7 @@ static const char *explain_delay(const struct set_step *x, const struct volume *
 		return "was unpacking new content";
 	if (h == volume_home(v) && (x->set->copy || f->copy))
 		return f->state == FAILOVER_READY ? v->err : failover_explain(x, f);
-	/* The tasks wait without end (empty_start.c). */
+	/* The tasks wait without a time limit (empty_start.c), so there is no delay to report. */
 	if (patience_ns < 0 && !(mounted_may_leave(x->state) && state_node(x->state, h->node_id)))
 		return nullptr;
 	duration_format(patience_ns >= 0 ? patience_ns : HOME_WAIT_NS, wait);
@@ -222,7 +222,8 @@ static const char *explain_move(const struct set_step *x, const struct volume *v
 	const struct volume_move *move = &x->set->operation.move;
 	const char *what = describe_copying(x, move->to);
 
-	/* The task has ended before the operator's move was ready, which may take long. */
+	/* The task has ended before the first copy of the operator's move is complete. That copy
+	 * may take long, so mention how to cancel the move. */
 	if (!move->is_automatic && !move->copy.copied_at && !v->loss)
 		what = arena_printf(x->arena, "%s ('swarmbox volume move --cancel %s' ends that)",
 				    what, volume_argument(x->arena, v->name));

@@ -342,7 +342,8 @@ static int prepare_from_swarm(struct up *u, const struct strings *key, const cha
 	return status;
 }
 
-/* In a chain of jobs, only the first load prints the files' warnings. */
+/* Loads the project's files. If `run` starts several dependent jobs, the files' warnings are
+ * printed only once. */
 static int load_for_run(struct cli *cli, const struct strings *key, struct slice typed,
 			struct up *u)
 {

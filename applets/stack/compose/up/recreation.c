@@ -177,8 +177,8 @@ static int choose_stopped_replicas(struct up *u, const struct declared_service *
 			  d->details->place, ADDED_STOPPED_LEVEL);
 }
 
-/* The managers let no service wait for a stopped one. So if one is stopped, new services begin
- * stopped, too, and this command starts all of them in order. */
+/* The managers never let a service wait for a stopped dependency. So if any service is stopped, new
+ * services begin stopped, too, and this command starts all of them in order. */
 int recreation_choose_stopped(struct up *u)
 {
 	struct project *p = &u->project;
@@ -219,7 +219,8 @@ static void rerun_dependency(const struct up *u, const struct declared_service *
 	/* Only a service that has run to its end, and that the command deploys, runs again. */
 	if (!d->stored || !d->is_chosen || !project_all_rest(d->stored, &u->before))
 		return;
-	/* If possible, its container starts once more. Else it gets a new one. */
+	/* If possible, start the dependency's existing container once more. Otherwise force a new
+	 * one. */
 	if (in_place_is_set(&d->spec->task_template) && !config_hash_is_changed(d) &&
 	    u->o.no_deps <= 0)
 		d->details->is_rerun = 1;

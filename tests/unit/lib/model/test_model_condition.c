@@ -245,7 +245,7 @@ TEST(a_release_that_was_rolled_back_is_not_current_even_after_the_node_is_lost)
 	tasks[0].meta.updated_at = 30;
 	tasks[0].is_lost = 1;
 	CHECK(judge_slot(tasks, 2, 0).current == &tasks[0]);
-	tasks[0].is_lost = 0; /* as the API shows it */
+	tasks[0].is_lost = 0; /* as in the API's answer, which lacks this flag */
 	tasks[0].desired_state = TASK_SHUTDOWN;
 	CHECK(judge_slot(tasks, 2, 0).current == &tasks[0]);
 }

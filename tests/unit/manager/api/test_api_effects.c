@@ -356,7 +356,7 @@ static void check_field_effect(struct walk *w, int depth)
 	w->checked++;
 	if (with.status >= 400 || with.status < 200) {
 		if (find_path_row(refusals, COUNT(refusals), path) ||
-		    path_ends_with(path, "ForceRotate")) /* this swarm has no root to replace */
+		    path_ends_with(path, "ForceRotate")) /* no root certificate to rotate here */
 			return;
 		printf("%s: status %d for %s\n", path, with.status, body);
 	} else if (is_named_in(w, depth, with.warnings) || has_test_of_effect(path) ||
@@ -379,7 +379,8 @@ static void walk_fields(struct walk *w, const struct table *table, int depth)
 			continue;
 		w->fields[depth] = f;
 		w->paths[depth + 1] = arena_printf(&w->arena, "%s.%s", w->paths[depth], f->name);
-		/* The old place of a service's networks is copied as a whole. */
+		/* The deprecated field Networks is copied to TaskTemplate.Networks, so check it
+		 * under that path. */
 		if (strcmp(w->paths[depth + 1], "service.Networks") == 0)
 			w->paths[depth + 1] = "service.TaskTemplate.Networks";
 		if (inner && inner->fields->name && *inner->fields->name)

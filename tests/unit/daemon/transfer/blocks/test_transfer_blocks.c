@@ -88,7 +88,9 @@ static int run_on_blocks(void (*job)(void), int first, int end)
 	int status = -1;
 	int fd;
 
-	if (pid != 0) /* else each child would draw the same random bytes, which name the packs */
+	/* Advance the parent's random generator. Otherwise each child would draw the same bytes,
+	 * and so the same names for its pack files. */
+	if (pid != 0)
 		entropy_fill(drawn, sizeof(drawn));
 	if (pid != 0)
 		return waitpid(pid, &status, 0) > 0 && WIFEXITED(status) ? -WEXITSTATUS(status) : 1;

@@ -1,5 +1,5 @@
-/* The swap of a folder that cannot be renamed. Each job runs with a scratch folder as its root
- * directory, so that its volume is /data. */
+/* Tests replacing the content of a folder that cannot be renamed. Each job runs with a scratch
+ * folder as its root directory, so that its volume is /data. */
 #include <sched.h>
 #include <signal.h>
 #include <stdio.h>
