@@ -64,7 +64,7 @@ static struct slice key_material(const char *line)
 {
 	struct slice rest = slice_of(line);
 
-	(void)slice_cut(&rest, ' '); /* the base64 part contains the type, too */
+	(void)slice_cut(&rest, ' '); /* skips the type, which the base64 repeats */
 	return slice_trim(slice_cut(&rest, ' '));
 }
 
@@ -171,7 +171,8 @@ int cloud_create(struct machine *m, const struct cloud_object *o, struct errmsg 
 			return errmsg_set(msg, failure, "%s", why.text);
 		failure = request_object(m, o, &why);
 		if (failure < 0 && !driver_number(m, o->pending_key)) {
-			(void)machine_save(m, NULL); /* the first error is reported */
+			/* on failure, the request's error is reported */
+			(void)machine_save(m, NULL);
 			return errmsg_set(msg, failure, "%s", why.text);
 		}
 		if (failure < 0)
@@ -203,7 +204,8 @@ int cloud_delete(struct machine *m, const struct cloud_object *o, struct errmsg 
 		return err;
 	err = cloud_insist(m, o->delete, msg);
 	if (err == 0 && find_secret_mark(m, &mark, NULL) == 0)
-		driver_set_text(m, SECRET_MARK, mark); /* proven to be the right account */
+		/* the deletion proves this secret's account */
+		driver_set_text(m, SECRET_MARK, mark);
 	if (err == ERR_NOT_FOUND)
 		err = accept_absence(m, msg);
 	if (err < 0)

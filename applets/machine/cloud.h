@@ -54,7 +54,7 @@ struct cloud {
 	cloud_step choose;
 	/* Asks for the machine's SSH key, own or borrowed. ERR_NOT_FOUND: the account lacks it. */
 	cloud_step find_key;
-	/* Finds the secret that requests use now. ERR_DENIED: there is no secret. */
+	/* Finds the provider's API secret that requests use now. ERR_DENIED: there is no secret. */
 	int (*secret)(struct machine *m, const char **value, struct errmsg *msg);
 	struct rate_limit rate_limit;
 	/* True if only ordering a server shows where the provider has capacity. Then a swarm's

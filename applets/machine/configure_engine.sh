@@ -69,7 +69,7 @@ modules() {
 	esac
 	say "Installing $package..."
 	! (pkg yum -y install "$package-${kernel%+*}") 2>/dev/null || return 0
-	# A container has no kernel of its own.
+	# Stop if this host is itself a container, which has no kernel of its own to replace.
 	[ -d "/lib/modules/$kernel" ] || return 0
 	pkg yum -y install $package
 	[ "$may_restart" ] || die "$package is not offered for the kernel $kernel, so a newer one is installed: restart the host, and repeat the command"
@@ -117,7 +117,8 @@ start() {
 	systemctl ${changed:+re}start "$1"
 }
 
-# OpenRC's start succeeds before the engine has read its settings.
+# Starts Docker. Under OpenRC it then waits until Docker answers, because OpenRC's start succeeds
+# before the engine has read its settings.
 start_engine() {
 	start docker || return
 	! has_systemd || return 0
@@ -188,13 +189,14 @@ provision() {
 	cd /etc/docker || exit
 	[ "$fresh" ] || [ ! -f ca.pem ] || [ "$(cat ca.pem)" = "$(printf %s "$ca")" ] ||
 		die "the host trusts another authority: remove $PWD/ca.pem there, or see '$machine adopt --help'"
-	# dockerd refuses a flag whose setting is in its file, too.
+	# If daemon.json sets labels, drop our provider label: dockerd refuses a setting that is
+	# both in a flag and in that file.
 	! grep -qs '"labels"' daemon.json || options=$(printf %s "$options" | sed /=provider=/d)
 	# Change the interfaces' zones only on the first run. Later, the administrator may have
 	# restricted the port there.
 	[ ! -f ca.pem ] || addresses=
 	allow "$port/tcp"
 	configure
-	# swarmbox serves the same certificate.
+	# Restart swarmbox after a change, because it serves the same certificate as the engine.
 	[ -z "$changed" ] || [ ! -e /var/lib/swarmbox/node.json ] || start swarmbox || :
 }

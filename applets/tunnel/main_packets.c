@@ -132,12 +132,12 @@ static void on_device(struct loop_watch *w, uint32_t events)
 	for (int i = 0; i < PACKETS_READS && bytes < PACKETS_OUT_BYTES; i++) {
 		ssize_t n = read(w->fd, p->in[0], sizeof(p->in[0]));
 
-		if (n < 0 && errno == EBADFD) /* removed: the next process creates it again */
+		if (n < 0 && errno == EBADFD) /* device gone: the next process creates it */
 			loop_stop(p->loop);
 		if (n <= 0)
 			break;
 		bytes += (size_t)n;
-		(void)offload_split(p->in[0], (size_t)n, &sink); /* no node accepts other packets */
+		(void)offload_split(p->in[0], (size_t)n, &sink); /* an invalid frame is dropped */
 	}
 }
 
@@ -215,7 +215,8 @@ void packets_flush(struct packets *p)
 
 /* ---- opening ---- */
 
-/* A kernel refuses the offloads that it does not know. The first ioctl only tests for support. */
+/* Turns on the TUN device's offloads that the kernel supports; it refuses those that it does not
+ * know. The first ioctl only tests for support. */
 static void choose_offloads(struct packets *p, int fd)
 {
 	p->join.may_join = ioctl(fd, TUNSETOFFLOAD, (unsigned long)TUN_SPLITS_UDP) == 0;
@@ -245,7 +246,8 @@ static int open_tun(struct packets *p, struct errmsg *msg)
 	return err;
 }
 
-/* The socket works without each of these options. fd: a socket, or an error, which is returned. */
+/* Sets the UDP socket's options. Failures are ignored, because the socket works without them.
+ * Returns fd, which may be the error of opening the socket. */
 static int tune_wire(struct packets *p, int fd)
 {
 	int size = SOCKET_BUFFER, fragment = IP_PMTUDISC_DONT, yes = 1, none = 0;
@@ -280,7 +282,7 @@ int packets_bind_ipv6(struct packets *p, struct errmsg *msg)
 	return 0;
 }
 
-/* fd: a descriptor, or the error of opening it. */
+/* Adds fd to the event loop. If fd is negative, it is the error of opening it, and is returned. */
 static int watch_packets(struct packets *p, struct loop_watch *w, int fd, struct errmsg *msg)
 {
 	if (fd < 0)

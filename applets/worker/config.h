@@ -81,7 +81,8 @@ struct worker_config {
 	/* from the previous process's last EFFECT_TRANSFERS; only for worker_new */
 	struct slice fences;
 	struct slice confirmations; /* from the same effect as `fences`; only for worker_new */
-	struct slice saved_confirmations; /* the same, but perhaps from before the host's boot */
+	/* like `confirmations`, but perhaps from before the host's boot */
+	struct slice saved_confirmations;
 	/* the tasks that an autonomous node stored on disk (EFFECT_STORE), and the error if they
 	 * are lost; only for worker_new */
 	struct slice stored, stored_error;

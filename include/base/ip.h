@@ -20,7 +20,7 @@ enum {
 
 enum ip_family { IP_V4, IP_V6, IP_FAMILIES };
 
-/* The families in which a port without an address is open. */
+/* The IP families in which a published port is open if it is bound to no particular address. */
 enum ip_only { IP_EITHER, IP_ONLY_V4, IP_ONLY_V6 };
 
 static inline bool ip_only_allows(enum ip_only only, enum ip_family family)

@@ -103,7 +103,7 @@ void versions_done(void)
 
 void versions_mix(struct sim *sim, uint32_t level)
 {
-	versions_done(); /* a failed seed runs again before its first run is freed */
+	versions_done(); /* a failed seed is rerun before its tables were restored */
 	old_level = level;
 	for (int kind = 0; kind < OBJECT_KINDS; kind++)
 		note_tables(object_table((enum object_kind)kind));
@@ -128,8 +128,9 @@ void versions_install(struct host *host, uint32_t level)
 		host_start(host, 1 * MS);
 }
 
-/* Returns true while a manager's disk was set back, and the swarm has not settled since. The other
- * managers forget at a restart what that disk once had, so they must first tell its manager. */
+/* Returns true if a manager's disk was reverted to an older state, and the swarm has not settled
+ * since. Upgrades wait for that: the other managers must tell that manager which log entries it has
+ * lost, and they forget this when they restart. */
 static bool is_set_back_untold(const struct sim *sim)
 {
 	for (const struct host *host = sim->hosts; host < sim->hosts + HOSTS; host++) {

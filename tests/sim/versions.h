@@ -19,7 +19,7 @@ void versions_end(struct sim *sim);
 /* Returns true if the swarm has the level that its hosts allow, and its data today's shape; else
  * explains in why. */
 bool versions_have_settled(const struct sim *sim, char why[256]);
-/* Restores the tables. */
+/* Restores the model's tables, which a mixed run has changed to those of older levels. */
 void versions_done(void);
 
 /* Restarts the host with a binary of that level. */

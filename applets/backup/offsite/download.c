@@ -44,7 +44,8 @@ static int open_target(struct download *x, const struct tar_entry *e, struct sli
 	return x->edge->extract->open(path_clean(a, path, SLICE("..")), msg);
 }
 
-/* The archive's paths are "./", and then "./NAME" with all below it. */
+/* Sets *name to NAME in a path "./NAME/REST", and returns REST. The archive's paths are "./", and
+ * then "./NAME" with all below it. */
 static struct slice path_below_name(struct slice path, struct slice *name)
 {
 	(void)slice_cut(&path, '/');

@@ -1,7 +1,7 @@
-/* The edge of `offsite`, see commands.h.
+/* The I/O of the `offsite` commands, see commands.h.
  *
- * The data folder gets the state only after recovery_begin. So no power cut can leave a manager
- * that starts tasks without their data. */
+ * A recovery writes the swarm's state into the data folder only after recovery_begin. So no power
+ * cut can leave a manager that starts tasks without their data. */
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
@@ -310,7 +310,8 @@ static int open_saved_stack(struct cli *cli, const char *path, const char *name,
 	return err;
 }
 
-/* The state's file stays encrypted on this computer's disk. */
+/* Reads a stack from the backup of the swarm's state. The downloaded state stays encrypted on this
+ * computer's disk. */
 static int read_saved_stack(struct cli *cli, const char *query, const char *name,
 			    struct offsite_stack *out, struct errmsg *msg)
 {

@@ -168,7 +168,8 @@ static enum restore_progress classify_restores(const struct offsite_status *s, c
 	return !only && s->plan.recovery ? RESTORE_GOES_ON : RESTORE_IS_DONE;
 }
 
-/* Returns the exit status, or GOAL_IS_OPEN. */
+/* Checks whether the restores have ended, and prints their errors. Returns the exit status, or
+ * GOAL_IS_OPEN while they continue. */
 static int judge_restores(struct cli *cli, const struct offsite_status *s, const char *only)
 {
 	const char *outlook = !only && s->plan.recovery ? "; the swarm keeps trying" : "";
@@ -191,7 +192,7 @@ static int judge_restores(struct cli *cli, const struct offsite_status *s, const
 	return CLI_FAILED;
 }
 
-/* Returns the exit status, or GOAL_IS_OPEN. */
+/* Checks whether the awaited work has ended. Returns the exit status if so, else GOAL_IS_OPEN. */
 static int judge_offsite_goal(struct cli *cli, const struct offsite_status *s,
 			      enum offsite_goal goal, const char *only)
 {
@@ -406,8 +407,8 @@ int offsite_status_show(struct cli *cli)
 	return status;
 }
 
-/* json: the snapshot n as JSON. The kind is read from there, because a newer manager may send a
- * kind that the enum lacks. */
+/* Returns the snapshot's kind for display. `json` is the same snapshot as JSON. The kind is read
+ * from there, because a newer manager may send a kind that the enum lacks. */
 static const char *name_snapshot_kind(struct arena *a, const struct offsite_snapshot *snapshot,
 				      const struct json *json)
 {

@@ -78,7 +78,7 @@ int engine_choice_check(struct engine_choice *e, struct slice target, const char
 	const struct daemon_config *c = e->config;
 	struct slice named;
 
-	(void)slice_cut(&target, '?'); /* the query remains */
+	(void)slice_cut(&target, '?'); /* leaves only the query in `target` */
 	int err = http_query_find(target, "engine", e->arena, &named);
 
 	if (err == ERR_NOT_FOUND) {

@@ -16,7 +16,7 @@
 #define SELINUX_SHARED	  "system_u:object_r:container_file_t:s0"
 #define SELINUX_PROGRAM	  "system_u:object_r:bin_t:s0" /* the label of the engines' init program */
 
-enum { SELINUX_TEXT_MAX = 512 }; /* a container's label has two categories */
+enum { SELINUX_TEXT_MAX = 512 }; /* enough, because a container's label has only two categories */
 
 /* Returns "" if the kernel has no such file. */
 static const char *read_selinux_file(struct arena *a, const char *name)

@@ -26,7 +26,7 @@ struct strings unit_lacks(struct arena *a)
 {
 	struct strings lacks = { 0 };
 
-	/* systemd.exec(5) sets it for each service. */
+	/* systemd sets INVOCATION_ID for each service that it starts (systemd.exec(5)). */
 	if (!getenv("INVOCATION_ID"))
 		return lacks;
 	for (const struct unit_capability *c = unit_capabilities; c->name; c++) {

@@ -93,7 +93,8 @@ move_docker_jump() {
 
 # Makes the jump to DOCKER-USER the first of FORWARD's jumps to Docker's chains.
 repair_docker_jump() {
-	# Without the jump, the engine may be moving it just now.
+	# If the jump is missing, the engine may be moving it just now, so wait a second before
+	# adding it.
 	if ! ipt -C FORWARD -j DOCKER-USER; then
 		sleep 1
 		ipt -C FORWARD -j DOCKER-USER || ipt -I FORWARD -j DOCKER-USER

@@ -114,7 +114,8 @@ static int start_standby_process(struct helpers *h, struct errmsg *msg)
 		p->input = h->server->listeners[SERVER_UNIX].fd;
 		p->output = reading->events ? reading->fd : SPAWN_OURS;
 		p->problems = h->problems;
-		(void)helper_process_init(p, h->loop, h->config->run_dir, msg); /* no folder */
+		/* the standby needs no folder */
+		(void)helper_process_init(p, h->loop, h->config->run_dir, msg);
 	}
 	p->is_outdated |= is_new;
 	helper_process_start(p);
@@ -175,7 +176,7 @@ static bool claim_helpers(const struct helpers *h)
 
 	buf_done(&last);
 	if (!is_same)
-		/* on failure, they are restarted once more */
+		/* if the id cannot be written, the helpers are merely restarted once more */
 		(void)file_write(path, id, 0644, FILE_VOLATILE, NULL);
 	return is_same;
 }
@@ -183,12 +184,12 @@ static bool claim_helpers(const struct helpers *h)
 void helpers_begin(struct helpers *h)
 {
 	h->lb.problems = h->acme.problems = h->dns.problems = h->tunnel.problems = h->problems;
-	(void)service_manager_take_note(h->config->run_dir); /* it was for an earlier daemon */
+	(void)service_manager_take_note(h->config->run_dir); /* discard an earlier daemon's note */
 	in_image_check(h->problems);
 	helpers_keep_api(h);
-	/* Replace another node's tunnel, because its address derives from the node's id. Adopt the
-	 * tunnel now, because a first report without its key would make the other nodes drop this
-	 * peer. */
+	/* Restart a tunnel process that was started for another node id, because the tunnel's
+	 * address derives from that id. Adopt the process now: if the node's first report lacked
+	 * the tunnel's key, the other nodes would drop this peer. */
 	h->tunnel.is_outdated |= !claim_helpers(h);
 	helper_process_adopt(&h->tunnel);
 }
@@ -233,7 +234,7 @@ void helpers_leave(struct helpers *h, enum stop_reason reason)
 		helper_process_end(h->config->run_dir, "acme");
 	}
 	if (reason == STOP_FAILURE && h->is_trial_boot)
-		return; /* the socket is the previous version's */
+		return; /* the API's socket belongs to the previous version, so leave it */
 	if (docker_socket_is_ours(h->config) &&
 	    standby_ask(h->config->api_path, STANDBY_ASK, NULL) == STANDBY_SILENT)
 		docker_socket_give_back(h->config);

@@ -78,7 +78,7 @@ struct stopping {
 	enum { STOPPING_NOT, STOPPING_ASKS, STOPPING_TELLS, STOPPING_DONE } phase;
 	enum stop_reason reason;
 	struct loop_child child; /* lists systemd's jobs */
-	int jobs; /* its output, a file in memory */
+	int jobs; /* the output of `child`, a file in memory */
 	struct loop_timer timer;
 	uint64_t began_ms; /* when STOPPING_TELLS began */
 	/* the time at which the stop gives up waiting, unless there is progress */

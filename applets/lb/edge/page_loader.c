@@ -11,7 +11,7 @@ static int read_error_page(struct lb_app *app, const char *name, struct buf *out
 
 	if (!app->options.netmap)
 		return file_read(name, ROUTE_PAGE_MAX, out, msg);
-	/* always fits: config names are no longer than this */
+	/* always fits: a config's name has at most ROUTE_NAME_MAX bytes */
 	(void)snprintf(key, sizeof(key), KEYRING_PAGE "%s", name);
 	if (lb_read_secret(app, key, 0, out, nullptr) == 0)
 		return 0;

@@ -11,7 +11,7 @@ struct lb_notes {
 	struct gzip *gzip; /* the response's compressor, or NULL */
 	int takes_gzip; /* the client accepts gzip */
 	int is_origin_allowed;
-	size_t held; /* private */
+	size_t held; /* private: the heap bytes that notes_count has last counted */
 };
 
 /* Returns the exchange's notes, which are empty at first. */

@@ -11,7 +11,8 @@ static void send_redirect(struct lb_exchange *x, int status, struct slice locati
 	exchange_answer(x, head, SLICE(""));
 }
 
-/* Port 0 means the scheme's default port. */
+/* Redirects the client to the same host and target, by HTTP or HTTPS. Port 0 means the scheme's
+ * default port. */
 static void redirect_to_scheme(struct lb_exchange *x, int status, int is_secure, uint16_t port)
 {
 	struct slice target = message_part(&x->request, HTTP_TARGET);
@@ -34,7 +35,8 @@ void redirect_to_https(struct lb_exchange *x)
 		redirect_to_scheme(x, 308, 1, port == 443 ? 0 : port);
 }
 
-/* After 301 and 302, clients turn other methods into GET (RFC 9110 15.4). */
+/* Returns the HTTP status for a redirect. Methods other than GET and HEAD get 307 or 308, because
+ * after 301 and 302 clients would turn them into GET (RFC 9110 15.4). */
 static int status_of_redirect(const struct lb_exchange *x, int is_permanent)
 {
 	struct slice method = message_part(&x->request, HTTP_METHOD);

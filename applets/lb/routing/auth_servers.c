@@ -1,5 +1,5 @@
-/* Implements auth_servers.h. An alias counts only in a common network, as in dns: another stack may
- * have a service of the same short name. */
+/* Implements auth_servers.h. As in dns, an alias is resolved only in a network that both services
+ * share, because another stack may have a service of the same short name. */
 #include "applets/lb/routing/auth_servers.h"
 #include "base/mem.h"
 #include "http/parse.h"
@@ -24,7 +24,9 @@ static void add_peer_text(struct lb_auth_server *p, struct strings *to, const ch
 	to->items[to->count++] = text;
 }
 
-/* Returns the task's address for this node, which may lack the rules that forward clients. */
+/* Returns the address at which this node's lb reaches the task. A local task whose clients are
+ * forwarded (NETMAP_FORWARDED) is reached directly, because the node may lack the rules for
+ * that. */
 static uint32_t address_of_peer_task(const struct netmap *record, const struct netmap_task *t)
 {
 	const bool is_here = t->node && slice_is(slice_of(record->node), t->node->id);

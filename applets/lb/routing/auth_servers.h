@@ -13,7 +13,8 @@ struct lb_auth_server {
 	uint32_t target_count;
 	bool is_stopped; /* as in struct netmap */
 	const char *name; /* private from here on */
-	struct strings networks, aliases; /* ids; "ID ALIAS" */
+	/* the ids of its networks; its aliases as "NETWORK-ID ALIAS" */
+	struct strings networks, aliases;
 	struct arena arena;
 };
 

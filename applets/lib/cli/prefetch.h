@@ -37,14 +37,15 @@ struct prefetch {
 };
 
 void prefetch_init(struct prefetch *prefetch);
-/* Drops all announcements and answers, and frees their memory. h may be NULL, and stays usable. */
+/* Drops all announcements and answers, and frees their memory. `prefetch` may be NULL, and stays
+ * usable. */
 void prefetch_forget(struct prefetch *prefetch);
 /* Announces that the command will soon send GET path. Each call covers one request. A path that is
  * announced several times is sent only once per round trip, at the position of its first
  * announcement. */
 void prefetch_announce(struct cli *cli, const char *path);
 /* Returns true, and a copy of the answer in a, if the request's answer has been prefetched. Call it
- * for each request. h may be NULL. */
+ * for each request. `prefetch` may be NULL. */
 bool prefetch_take(struct prefetch *prefetch, const struct cli_request *r, struct arena *a,
 		   struct cli_answer *answer);
 /* Returns the reads to send along with a request that prefetch_take could not answer. Their answers

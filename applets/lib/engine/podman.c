@@ -141,7 +141,7 @@ static void fit_check(struct arena *a, struct strings *test)
 		is_split |= !*test->items[i] || strpbrk(test->items[i], " \t\n\v\f\r");
 	}
 	json_close_array(&w);
-	if (is_split && !text.failed) /* else the whole request is too large */
+	if (is_split && !text.failed) /* a failed text would not fit the request either */
 		*test = strings_with(a, &(struct strings){ NULL, 0 },
 				     arena_str(a, buf_slice(&text)));
 	buf_done(&text);

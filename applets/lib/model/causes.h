@@ -48,13 +48,13 @@ enum cause {
 	CAUSES_KNOWN = (1 << 18) - 1,
 };
 
-/* Whole messages. */
+/* Texts that accompany some of the causes. These two are whole status messages. */
 #define SESSION_FETCHING "fetching the image from other nodes"
 #define SESSION_STOPPING "stopping"
-/* Beginnings of errors. */
+/* These texts are the beginnings of error messages. */
 #define SESSION_PORT_CLOSED "port "
 #define MOUNTS_AWAITED	    "its volume is on "
-/* Parts of errors. */
+/* These texts occur within error messages. */
 #define SESSION_COPY_LOST    "this node has lost its copy"
 #define PLACING_MAX_REPLICAS "max replicas per node limit exceed"
 #define PLACING_HOST_PORT    "host-mode port already in use"

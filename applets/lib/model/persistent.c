@@ -1,5 +1,5 @@
-/* Implements persistent.h. Any client may write the labels, so a line without a valid name is
- * skipped. */
+/* Implements persistent.h. Any client may write FOLDERS_LABEL, so a line in it without a valid
+ * volume name is skipped. */
 #include "applets/lib/model/persistent.h"
 #include <string.h>
 #include "crypt/sha256.h"
@@ -173,7 +173,7 @@ bool persistent_creates_source(struct arena *a, const struct labels *labels, con
 	if (!is_path_bind(m) || strchr(m->source, ':') || !m->target || strchr(m->target, ':') ||
 	    !settings_of_container(&c).folders_text)
 		return false;
-	if (m->bind_options) /* so that engines before Docker 23 create it, too */
+	if (m->bind_options) /* so that engines before Docker 23 create the source, too */
 		return asks_only_creation(m->bind_options);
 	const struct labels all = persistent_folders(a, &c);
 

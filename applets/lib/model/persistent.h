@@ -54,7 +54,8 @@ bool persistent_has_folders(const struct container_spec *c);
 /* Returns the host paths that the swarm treats as the container's volumes. Each maps the volume's
  * name to what it is used as, such as "shop:./data", or to "". */
 struct labels persistent_folders(struct arena *a, const struct container_spec *c);
-/* Adds a line to FOLDERS_LABEL, unless it has that name. */
+/* Adds a line with the volume's name and key to FOLDERS_LABEL, unless the label already lists that
+ * name. */
 void persistent_add_folder(struct arena *a, struct container_spec *c, const char *name,
 			   const char *key);
 /* Returns true if the engine should create the bind's missing source, as it does for Compose. */

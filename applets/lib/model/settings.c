@@ -589,7 +589,7 @@ static void hint_at_setting(const char *key, enum setting_place place, struct er
 	struct slice rest = slice_of(key), prefix = rest;
 	unsigned fewest = TYPOS_MAX + 1;
 
-	(void)slice_cut(&rest, '.'); /* a route's prefix is two words */
+	(void)slice_cut(&rest, '.'); /* skips two words, as in "swarmbox.http." */
 	(void)slice_cut(&rest, '.');
 	prefix.len -= rest.len;
 	if (elsewhere) {

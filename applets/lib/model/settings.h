@@ -210,7 +210,7 @@ enum setting_place {
 	SETTING_OF_CONTAINER = 2,
 	SETTING_OF_NODE = 4,
 	SETTING_OF_SWARM = 8,
-	SETTING_OF_INTERFACE = 16, /* the DriverOpts of a service's attachment */
+	SETTING_OF_INTERFACE = 16, /* a network attachment of a service, in its DriverOpts */
 };
 
 /* The types of settings. Each comment begins with the type of the member in struct settings. */

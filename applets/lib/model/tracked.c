@@ -449,7 +449,7 @@ static bool find_wanted(const struct tracked *t, struct labels *wanted)
 	bool is_whole = true;
 
 	*wanted = t->present;
-	/* inner binds last, so that they win */
+	/* Iterate backwards, so that a bind inside another bind is applied last, and wins. */
 	for (uint32_t i = t->folder->versions.count; i-- > 0;) {
 		const char *bind = tracked_bind(a, t->folder->versions.items[i]);
 
@@ -504,7 +504,8 @@ static bool has_wanted_versions(const struct tracked *t)
 enum chooser {
 	CHOOSER_KNOWN, /* a rollback, or an `up` that has told this node its files */
 	CHOOSER_OLDER_UP, /* an older `up`, which does not report files that have become data */
-	CHOOSER_OLDER_UP_UNKNOWN, /* such an `up`, and the object store lacks one of its versions */
+	/* an older client's `up`, whose release is not completely in the object store */
+	CHOOSER_OLDER_UP_UNKNOWN,
 };
 
 /* Returns which command has chosen the wanted release files. is_whole: the object store has all of
@@ -538,12 +539,15 @@ void tracked_fit(struct tracked *t)
 	switch (find_chooser(t, is_whole, &synced)) {
 	case CHOOSER_KNOWN:
 		break;
-	case CHOOSER_OLDER_UP: /* what its release lacks may be data now */
+	/* files that the older client's release lacks may have become tasks' data */
+	case CHOOSER_OLDER_UP:
 		note_data(t, synced, wanted);
 		t->state.data = apply_changes(t->arena, t->state.data, t->data);
 		break;
-	case CHOOSER_OLDER_UP_UNKNOWN: /* any file may be data now, so no rollback may touch one */
-		(void)change_files(t, synced); /* that client assumes these files */
+	/* any file may have become tasks' data, so empty the object store: no rollback may touch a
+	 * file */
+	case CHOOSER_OLDER_UP_UNKNOWN:
+		(void)change_files(t, synced); /* the older client assumes these files */
 		t->disk->sweep(t, &(struct map){});
 		return;
 	}
@@ -616,7 +620,7 @@ void tracked_note(struct tracked *t, struct release_entry *e, const char *at_pat
 	if (is_repeated && (!e->was_there || slice_is(slice_of(had), e->next)))
 		return;
 	append_file(t->arena, &t->changes, e->name, e->next);
-	if (!e->next) /* `up` removes it, so it does not become data */
+	if (!e->next) /* `up` removes the file, so it is no task's data */
 		append_file(t->arena, &t->data, e->name, nullptr);
 	else if (!had &&
 		 at_path) /* it was there before any release, so no rollback may remove it */
@@ -677,7 +681,7 @@ void tracked_finish(struct tracked *t, const struct strings *kept)
 
 	if (!t->is_listed && !t->changes.count)
 		return;
-	if (!t->is_listed) { /* an older `up` names only its changes */
+	if (!t->is_listed) { /* an older client's `up` lists only the changed files */
 		if (!read_list(t, t->state.synced, &next))
 			next = t->present;
 		next = apply_changes(t->arena, next, t->changes);

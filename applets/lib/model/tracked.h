@@ -24,7 +24,7 @@
 
 enum { TRACKED_LEFT_MAX = 20 /* the most paths in tracked_state.left */ };
 
-/* The object store's name at the top of its folder, within a copy. */
+/* The name under which a copy of a folder includes the folder's object store, at its top level. */
 #define TRACKED_IN_COPY ".swarmbox-tracked"
 /* The object store's index file. A folder without it is not an object store. */
 #define TRACKED_INDEX "swarmbox-index"
@@ -51,7 +51,9 @@ struct tracked_state {
 	const char *pending; /* the target list of an unfinished job, or NULL */
 	/* an import has replaced the folder since `present`, so it may match any list */
 	int is_replaced;
-	int is_compared; /* with is_replaced: `left` has the import's differences */
+	/* after an import (is_replaced), `left` already lists the files that differ from the
+	 * release */
+	int is_compared;
 	uint64_t unsure_at; /* tracked_folder.unsure_at at the last file sync */
 	/* keys: the paths that have held tasks' data, which only `up` may remove */
 	struct labels data;
@@ -90,7 +92,7 @@ struct tracked {
 	struct tracked_state state; /* read-only */
 	/* private; `changes` and `data` belong to a file sync */
 	struct labels present, changes, data;
-	int is_listed; /* private: `folder` is from `up` */
+	int is_listed; /* private: the client's `up` has listed this folder in the release's head */
 };
 
 /* Returns the path of the store that keeps the volume's release files, or NULL unless the volume is

@@ -178,7 +178,8 @@ bool precedence_takes_requests(const struct lb_route *route, const struct lb_rou
 		return own->priority.value > set->priority.value;
 	if (host != FIT_EQUAL)
 		return host == FIT_NARROWER;
-	/* lb passes TLS through before it reads a path. */
+	/* A route with TLS passthrough wins whatever its path is, because lb forwards the
+	 * connection before it can read a path. */
 	if (own->passthrough > 0)
 		return true;
 	if (path != FIT_EQUAL)

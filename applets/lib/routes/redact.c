@@ -1,4 +1,5 @@
-/* Implements redact.h. Labels that lb refuses or does not read have credentials, too. */
+/* Implements redact.h. It also hides values in labels that lb refuses or does not read, because
+ * these may contain credentials, too. */
 #include "applets/lib/routes/redact.h"
 #include "base/ascii.h"
 #include "applets/lib/net/netmap.h"
@@ -59,7 +60,7 @@ static bool has_key_words(struct slice key, struct slice words)
 	return false;
 }
 
-/* Ignores case and blanks, as Traefik's rules do. */
+/* Returns true if the value contains `part`. Ignores case and blanks, as Traefik's rules do. */
 static bool has_value_part(struct slice value, const char *part)
 {
 	const char *wanted = part;
@@ -103,9 +104,9 @@ bool redact_is_due(struct slice key, struct slice value)
 	       !has_key_words(key, SLICE("replace-path"));
 }
 
-/* A Traefik may read the result in the catalog. It drops a router that it cannot parse, and gives
- * the requests to the next one. So hidden users keep a valid form, without a usable password, and
- * if one rule is hidden, all are. */
+/* Traefik may read the redacted labels from the service catalog. It drops a router that it cannot
+ * parse, and gives the requests to the next matching router. So a hidden list of users keeps a
+ * valid form, without a usable password. And if one router's rule is hidden, all rules are. */
 struct labels redact_labels(struct arena *a, const struct labels *labels)
 {
 	struct label *items = arena_array(a, labels->count, sizeof(*items));
@@ -120,7 +121,7 @@ struct labels redact_labels(struct arena *a, const struct labels *labels)
 		if (has_key_words(key, SLICE("basicauth.users")))
 			items[i].value = HIDDEN ":*";
 		else if (has_key_words(key, SLICE("digestauth.users")))
-			items[i].value = HIDDEN ":" HIDDEN ":*"; /* in another realm */
+			items[i].value = HIDDEN ":" HIDDEN ":*"; /* user, unused realm, hash */
 		else
 			items[i].value = HIDDEN;
 		hides_rules |= has_key_words(key, SLICE("rule"));

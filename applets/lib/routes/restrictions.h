@@ -17,7 +17,9 @@ enum restriction_trait {
 	RESTRICTION_LIMITS = 2, /* it refuses requests by their number, size or TLS version */
 	RESTRICTION_FOR_BROWSERS = 4, /* it tells browsers what they may do */
 	RESTRICTION_OF_PORT = 8, /* it concerns a whole port, or changes who counts as the client */
-	RESTRICTION_ACCOMPANIES = 16, /* guest_route.c has a rule for it, as for TLS */
+	/* it refuses no request, but goes with the protection, as a certificate does; guest_route.c
+	 * has a rule for each */
+	RESTRICTION_ACCOMPANIES = 16,
 	RESTRICTION_ADDS_UP = 32, /* the lines of two routes apply together */
 	RESTRICTION_HAS_OPTIONS = 64, /* each setting that begins with its name belongs to it */
 

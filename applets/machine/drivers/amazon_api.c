@@ -172,7 +172,8 @@ static int send_signed_call(struct machine *m, struct call *c, struct errmsg *ms
 			     driver_text(m, key));
 }
 
-/* Only the dual-stack endpoints have IPv6 addresses, but some regions lack such an endpoint. */
+/* Sends the call. For a machine that is reached by IPv6, tries the dual-stack endpoint before the
+ * usual one: only dual-stack endpoints have IPv6 addresses, but some regions lack one. */
 static int send_to_either_endpoint(struct machine *m, struct call *c, struct errmsg *msg)
 {
 	const char *usual = c->url, *region = driver_text(m, "Region");

@@ -49,7 +49,8 @@ static const char *name_similar_types(struct machine *m)
 	for (int i = !type[dot]; i < 2; i++) {
 		const struct tree *first = NULL;
 
-		(void)list_offerings(m, "region", patterns[i], &first, NULL); /* only advice */
+		/* a failure only omits the hint */
+		(void)list_offerings(m, "region", patterns[i], &first, NULL);
 		const char *names = join_members(m, first, "instanceType", type);
 
 		if (*names)
@@ -111,8 +112,9 @@ static int refuse_subnet_family(struct machine *m, struct errmsg *msg)
 		place);
 }
 
-/* Default subnets come first, then those that are meant for the kind of address in use. A subnet
- * without IPv4 does not show whether it is public. */
+/* Returns the subnet's rank; a higher one is better. Default subnets come first, then those that
+ * are meant for the kind of address in use. A subnet without IPv4 does not show whether it is
+ * public. */
 static int rank_subnet(struct machine *m, const struct tree *subnet)
 {
 	int is_public = strcmp(tree_text(subnet, "mapPublicIpOnLaunch"), "true") == 0;
@@ -324,7 +326,8 @@ static int take_image_defaults(struct machine *m, const struct tree *image, stru
 		rest_find(tree_items(image, "blockDeviceMapping"), "deviceName", device);
 	int64_t size_gb = 0;
 
-	(void)slice_to_i64(slice_of(tree_text(root, "ebs.volumeSize")), &size_gb); /* or unknown */
+	/* stays 0 if unknown */
+	(void)slice_to_i64(slice_of(tree_text(root, "ebs.volumeSize")), &size_gb);
 	if (driver_number(m, "RootSize") && driver_number(m, "RootSize") < size_gb)
 		return driver_refuse(m, "RootSize", msg, "the image needs %lld GB",
 				     (long long)size_gb);

@@ -9,7 +9,7 @@
 
 /* Member of "Driver": the subnets to try in turn, one for each zone that offers the type. */
 #define AMAZON_SUBNETS "Subnets"
-/* Member of "Driver": true if those subnets have only IPv6. */
+/* Member of "Driver": true if the subnets in AMAZON_SUBNETS have only IPv6. */
 #define AMAZON_NO_IPV4 "SubnetsLackIpv4"
 /* Member of "Driver": true if the image would keep its root disk after the instance's end. */
 #define AMAZON_KEEPS_ROOT "ImageKeepsRoot"

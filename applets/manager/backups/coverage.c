@@ -265,7 +265,8 @@ static enum omission judge_labels(const struct coverage_scan *scan, const struct
 		return OMITS_EXCLUDED;
 	if (is_in_label(scan, scan->set.backup_exclude, c->part.name, source))
 		return OMITS_EXCLUDED;
-	/* The include label adds any outside folder, but no data that a backup cannot reach. */
+	/* The include label makes the backup save any folder outside the project. It cannot add
+	 * data that a backup is unable to reach. */
 	if (is_included)
 		return c->is_outside ? OMITS_NOTHING : c->omission;
 	/* With keep=false, a mount that cannot be saved is treated as excluded. */
@@ -602,7 +603,7 @@ static bool stays_saved(const struct coverage_scan *scan, const struct repositor
 {
 	if (bind_volume_is_of_host(scan->arena, scan->state, v->name))
 		return false;
-	/* Its data is being restored. */
+	/* Keep a volume whose data is being restored. */
 	if (repository_find_request(r, RESTIC_VOLUME, v->name))
 		return true;
 	return still_exists(scan, v) && data_writers_claim(v) != CLAIM_EXCLUDED;
@@ -647,7 +648,7 @@ static bool is_given_up(const struct coverage_scan *scan, const struct volume *v
 
 	if (!project || !still_exists(scan, v))
 		return true;
-	/* Its home does not have the data. */
+	/* The volume's home node does not have the data, so there is nothing to save. */
 	if (volume_is_shared(v) || vanished_is_holder(volume_home(v)))
 		return true;
 	/* No task has used the volume since `offsite forget`. */
@@ -782,7 +783,8 @@ struct strings coverage_replaceable(struct arena *a, const struct state *state,
 
 		if (c->omission != OMITS_DUMPED || (v && volume_fixed_kind(v)))
 			continue;
-		/* Another service's data is in no dump of this one. */
+		/* Skip a volume that another service writes to, because this service's dump does
+		 * not contain that data. */
 		if (!data_writers_has_other(a, state, s, c->part.name))
 			names = strings_with(a, &names, c->part.name);
 	}

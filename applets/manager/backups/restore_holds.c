@@ -31,8 +31,9 @@ static bool is_needed_by(const struct pass *pass, const struct service *db, cons
 		const struct strings of_member =
 			coverage_dependencies(pass->arena, pass->state, group.members[i].service);
 
-		/* A group member that starts after the database is its client. The database does
-		 * not need that member's dependencies. */
+		/* The database needs the other services of its sidecar group, and their
+		 * dependencies. The exception is a member that itself depends on the database: it
+		 * is a client, so its dependencies are not needed. */
 		if (group.members[i].service == s || (strings_have(&of_member, s->spec.name) &&
 						      !strings_have(&of_member, db->spec.name)))
 			return true;
@@ -86,7 +87,8 @@ static struct task_stake find_stake(const struct pass *pass, const struct reposi
 	return is;
 }
 
-/* Returns true while a stack without data has yet to get any of it. */
+/* Returns true while the restore of a stack that has no data is still waiting for its services, or
+ * downloading the data. */
 static bool awaits_first_data(const struct repository *r, const struct task_stake *is)
 {
 	if (r->restore.awaits_services)
@@ -103,7 +105,8 @@ static bool is_held_by(const struct repository *r, const struct task_stake *is, 
 	/* A fetch changes nothing, so services that have data keep running. */
 	if (r->restore.phase == RESTORE_FETCHING && !is_blank)
 		return false;
-	/* A stack without data waits as a whole. */
+	/* If the stack has no data to run on, all its tasks wait until the restore has brought the
+	 * data. */
 	if (is->is_own && is_blank && (is_unsettled || awaits_first_data(r, is)))
 		return true;
 	/* A task that mounts any of the restored volumes waits until all of them have their

@@ -46,7 +46,7 @@ struct duplicate_session {
 
 /* Zeroed at first. */
 struct duplicate_sessions {
-	struct map all; /* read: struct address -> struct duplicate_session */
+	struct map all; /* callers may read it: struct address -> struct duplicate_session */
 	uint64_t probes;
 };
 

@@ -11,7 +11,8 @@
 
 /* Zeroed at the start of a leadership. */
 struct worker_calls {
-	uint64_t due_ms; /* read: the time of the next calls, or 0 if every node has a session */
+	/* callers may read it: the time of the next calls, or 0 if every node has a session */
+	uint64_t due_ms;
 	uint64_t rounds; /* the number of completed rounds over all nodes */
 	char next[ID_LEN + 1]; /* the round continues with this node */
 };

@@ -45,7 +45,8 @@ void failing_routes_done(struct failing_routes *all)
 
 void failing_routes_forget_node(struct failing_routes *all, const char *node_id)
 {
-	(void)map_remove(&all->watchers, slice_of(node_id)); /* the set has no values */
+	/* the map is a set, so there is no value to free */
+	(void)map_remove(&all->watchers, slice_of(node_id));
 }
 
 /* ---- the sums ---- */

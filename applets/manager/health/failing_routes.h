@@ -28,7 +28,7 @@ struct failing_route {
 
 /* Zeroed at first. */
 struct failing_routes {
-	struct map routes; /* read: "SERVICE-ID ROUTE" -> struct failing_route */
+	struct map routes; /* callers may read it: "SERVICE-ID ROUTE" -> struct failing_route */
 	/* private, like all below: the nodes that have received the current list of services to
 	 * watch */
 	struct map watchers;

@@ -3,7 +3,8 @@
 #include "applets/manager/migrate/steps.h"
 #include "applets/lib/model/settings.h"
 
-/* Keeps the replicas of a project's service with its named volumes. */
+/* Makes all replicas of each project's service run on the host that has the service's named
+ * volumes. */
 static void keep_replicas_together(struct pass *pass)
 {
 	for (struct map_entry *e = state_first(pass->state, OBJECT_SERVICE);

@@ -23,13 +23,15 @@ static bool outlasts_loss(const struct state *s, const struct volume *v, const s
 	 * there. */
 	if (v->copy || v->former)
 		return false;
-	/* A label or the swarm's setting could also let a replacement start, without the data. */
+	/* Also stop the task if a label or the swarm's setting lets a replacement start without the
+	 * data. */
 	if (pinned_minds_no_data(s, t))
 		return false;
 	return waits_in_place(t) || vanished_is_task(v, t);
 }
 
-/* Returns true if other data has turned up between the task's assignment and its start. */
+/* Returns true if a task has a node but has not started, and it has since become unclear which
+ * host's data of v is valid. */
 static bool is_start_undecided(const struct state *s, const struct volume *v, const struct task *t)
 {
 	bool is_undecided = false;
@@ -108,7 +110,7 @@ static bool is_target_preparing(const struct state *s, const struct volume *v)
 {
 	if (v->move)
 		return !v->move->copy.copied_at;
-	/* The move to the copy's node is about to begin. */
+	/* No move has begun yet, but one is about to if the copy's node accepts tasks. */
 	return v->copy && node_query_is_open(state_node(s, v->copy->peer));
 }
 

@@ -10,7 +10,7 @@ void whole_copy_confirm(struct state *s, const struct volume *first, struct conf
 
 	if (!known) {
 		known = mem_new(sizeof(*known));
-		/* there was no old value */
+		/* the result is unused, because the key is new */
 		(void)map_set(&s->confirmed_copies, slice_of(first->name), known);
 	}
 	if (known->generation != c.generation || known->step != c.step || known->at_ns < c.at_ns)
@@ -22,8 +22,8 @@ void whole_copy_forget(struct state *s, const struct volume *v)
 	mem_free(map_remove(&s->confirmed_copies, slice_of(v->name)));
 }
 
-/* The confirmation is used even if its time is earlier: after a gap in the swarm's time, the stored
- * time seems too recent. */
+/* The confirmation's time is used even if it is earlier than the stored `copied_at`: after a gap in
+ * the swarm's time, the stored time seems too recent. */
 struct volume_copy *whole_copy_confirmed(struct arena *a, const struct state *s,
 					 const struct volume *v)
 {
@@ -72,14 +72,16 @@ struct volume_former *whole_copy_as_former(struct arena *a, const struct state *
 {
 	if (!folder || !is_whole(s, copy))
 		return v->former;
-	/* A copy on the home would be lost with it, so an older copy elsewhere is worth more. */
+	/* If `copy` is on the volume's home node, it would be lost with that node. So keep the
+	 * older copy, which is elsewhere. */
 	if (v->former && is_on_home(v, copy))
 		return v->former;
 	return model_copy(a, &volume_former_table,
 			  &(struct volume_former){ folder, volumes, *copy });
 }
 
-/* A copy may be late by one interval; after an error, only by the grace period. */
+/* The limit is two intervals plus COPY_GRACE_NS. After a failed copy, it is one interval plus
+ * COPY_GRACE_NS. */
 bool whole_copy_is_old(const struct volume_copy *copy, int64_t every_ns, int64_t at_ns)
 {
 	return (at_ns - COPY_GRACE_NS - copy->copied_at) / (copy->err ? 1 : 2) > every_ns;

@@ -60,12 +60,14 @@ static const struct task *find_task_to_keep(const struct service_pass *sc, const
 
 	if (working)
 		return working;
-	/* Otherwise only a task that is on its way to run is worth keeping. */
+	/* No task of the replica is working. Then only a task that is about to run is worth
+	 * keeping. */
 	if (!t || task_is_dead(t))
 		return nullptr;
 	if (in_place_slot_is_at_rest(slot))
 		return nullptr;
-	/* The new spec has already failed to prepare, so this task is more likely to run. */
+	/* A replacement with the new spec has already failed to prepare. So keep the old task t,
+	 * which is more likely to run. */
 	if (slot->staged && !task_is_dirty(sc, slot->staged))
 		return t;
 	/* An outdated one-off, such as the last release's migration, must not start again. */
@@ -197,7 +199,7 @@ bool replace_is_overdue(struct service_pass *sc, const struct slot *slot, const 
 	/* A task of a moving project waits for the whole project. */
 	if (live_migration_takes(live_migration_of_service(sc->turn, sc->service), t))
 		return !must_run_on(sc, t);
-	/* Any other task waits only for those that depend on it. */
+	/* Any other task stops as soon as the tasks that depend on it have stopped. */
 	return !stop_order_holds(sc, t, is_about_to_stop);
 }
 
@@ -225,7 +227,8 @@ static bool may_run_elsewhere(const struct service_pass *sc, const struct task *
 	/* Two tasks must not have one volume or one address. */
 	if (mounted_has_any(t) || interface_is_fixed(&t->spec))
 		return false;
-	/* A program that must not run twice may have started without a report. */
+	/* A task that must never run twice gets no second task: it may already have started without
+	 * its node reporting that. */
 	return !in_place_never_repeats(&t->spec);
 }
 
@@ -343,7 +346,8 @@ static bool may_promote(const struct service_pass *sc, const struct slot *slot,
 	 * a task that already has a node is not used. */
 	if (sc->group && task_occupies_node(staged))
 		return false;
-	/* A slot's newest task must be the last that was created. */
+	/* The replacement becomes the replica's newest task, so it must have been created after all
+	 * the others. */
 	return staged->meta.created_at > slot->tasks[0]->meta.created_at;
 }
 
@@ -386,7 +390,7 @@ bool replace_is_prepared(struct service_pass *sc, const struct slot *slot)
 		return false;
 	if (!predecessors_may_keep_volume(sc->turn, sc->service))
 		return true;
-	/* check again in a second, because the wait is for another service's task */
+	/* Another service's task may still use the volume. Check again in a second. */
 	service_pass_wake(sc, sc->turn->wall_ns + SECOND_NS);
 	return false;
 }
@@ -414,7 +418,8 @@ bool replace_may_start_first(const struct pass *pass, const struct service *s,
 		return false;
 	const bool is_grouped = group && group->count;
 
-	/* A project's copy label may be on a service without data. */
+	/* A service whose data is copied cannot start first. The copy label alone is not enough for
+	 * that, because a project may put it on a service without data. */
 	if (settings_of_service(&s->spec).copy_every_ns &&
 	    (is_grouped || mounted_data(spec) != DATA_NONE))
 		return false;
@@ -430,8 +435,8 @@ static bool needs_staging(const struct service_pass *sc, const struct slot *slot
 		return false;
 	if (order == ORDER_STOP_FIRST)
 		return true;
-	/* With start-first, the old task keeps running anyway. Only a new spec is staged, and not
-	 * while the old task has a deadline to leave its node. */
+	/* With start-first, the old task keeps running anyway. So the replacement is prepared first
+	 * only if the spec has changed, and the old task has no deadline to leave its node. */
 	return task_is_dirty(sc, old) && !slot_is_leaving(slot);
 }
 
@@ -602,7 +607,8 @@ static bool suits_need(struct service_pass *sc, const struct slot *slot, enum re
 	switch (need) {
 	case REPLACE_NOTHING:
 		return false;
-	case REPLACE_LEAVER: /* a moving project has one destination */
+	/* if the whole project moves, the replacement must be on its target node */
+	case REPLACE_LEAVER:
 		return live_migration_accepts(live_migration_of_service(sc->turn, sc->service), t);
 	case REPLACE_STALLED: /* a second task helps a stalled one only on another node */
 		return !has_found_no_node(t) &&

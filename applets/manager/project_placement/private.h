@@ -55,7 +55,7 @@ struct project_service {
 	 * replicas are pinned */
 	struct list volumes;
 	int has_loose_data; /* it has a volume on each node */
-	const char *data_id; /* the node of these volumes, or NULL */
+	const char *data_id; /* the node that has the data of `volumes`, or NULL */
 	/* the host-dependent setting that all its replicas have, or NULL */
 	const struct affinity_need *host_need;
 	/* The node that has provided host_need so far, also before the service got replicas; or
@@ -140,7 +140,8 @@ bool project_service_needs_host(const struct project_service *r);
 const char *project_service_pin(const struct state *s, const struct project_service *r);
 /* Returns true if the service would be pinned to needed_id if it had one replica. */
 bool project_service_may_be_pinned(const struct state *s, const struct project_service *r);
-/* Returns true if an operator lets services leave that node although they need it. */
+/* Returns true if the node was removed, or is drained with the operator's permission to move even
+ * the services that depend on its host. */
 bool project_service_is_lifted(const struct state *s, const char *node_id);
 /* Returns true if the node has the labels, platform and devices for the service and its group. */
 bool project_service_fits(struct pass *pass, const struct project_service *r, const char *node_id);

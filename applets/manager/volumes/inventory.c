@@ -27,7 +27,7 @@ struct node_list {
 	struct arena arena, copies_arena;
 	struct map holdings; /* name -> struct session_holding */
 	struct map copies; /* name -> struct volume_find, the newest */
-	uint32_t copy_names; /* in copies_arena */
+	uint32_t copy_names; /* the number of volume names that copies_arena holds */
 	size_t displaced_bytes;
 	uint64_t store;
 	int is_whole;
@@ -66,7 +66,8 @@ static void add_stored_copy(struct node_list *l, const struct session_stored *in
 				    .volumes = in->volumes,
 				    .generation = in->generation,
 				    .step = in->step,
-				    .copied_at = 1, /* older than the swarm's clock can say */
+				    /* kept if the copy's age exceeds the swarm's time */
+				    .copied_at = 1,
 				    .found_at = wall_ns };
 
 	if (!is_valid_copy(in) || l->copy_names + in->volumes.count > COPY_NAMES_MAX)
@@ -104,7 +105,7 @@ void inventory_report(struct volume_control *c, const char *node_id,
 		arena_init(&l->arena);
 		arena_init(&l->copies_arena);
 		map_set(&c->lists, slice_of(node_id), l);
-	} else if (l->is_whole) { /* the copies stay: only a session's first list has them */
+	} else if (l->is_whole) { /* keep `copies`: only a session's first list has them */
 		map_done(&l->holdings);
 		arena_reset(&l->arena);
 		l->displaced_bytes = 0;
@@ -192,7 +193,9 @@ static bool sort_list(struct inventory *c, const char *node_id, const struct nod
 		const struct volume_holder *h = volume_holder(v, node_id);
 
 		event.volume = v->name;
-		/* A node lists an anonymous volume only while a service mounts it. */
+		/* Process the volumes that the state expects on the node, but that its list lacks.
+		 * Some anonymous volumes are skipped, because a node lists those only while a
+		 * service mounts them. */
 		if (h && !map_find(&l->holdings, slice_of(v->name)) &&
 		    !holder_removes_only_copy(s, h) &&
 		    !(volume_name_is_anonymous(v->name) && !h->is_seen &&

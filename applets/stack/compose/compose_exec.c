@@ -14,7 +14,9 @@
 #include "docker/logmux.h"
 #include "applets/lib/model/session.h"
 
-enum { EXIT_MS = 10000 }; /* the engine may end the output before the command */
+/* how long to wait for the exit status: the engine may close the output before the command has
+ * ended */
+enum { EXIT_MS = 10000 };
 
 struct engine_stream {
 	struct cli *cli;
@@ -182,7 +184,7 @@ static void signal_attached(void *context, int signal)
 {
 	struct engine_stream *x = context;
 
-	if (signal) /* the container may have ended */
+	if (signal) /* no error if the container has ended */
 		(void)cli_send(x->cli, "POST",
 			       arena_printf(x->cli->arena, "%s/kill?signal=%d", x->path, signal),
 			       SLICE(""), &x->msg);
@@ -226,12 +228,14 @@ int compose_exec_attach(struct cli *cli)
 	if (edge->guard(signal_attached, &x, &x.msg) < 0)
 		return cli_failed(cli, &x.msg);
 	logmux_init(&x.mux, spec->tty);
-	(void)cli_call(cli, &r, a, &answer, &x.msg); /* unread input resets the connection */
+	/* ignore the error, which unread input also causes */
+	(void)cli_call(cli, &r, a, &answer, &x.msg);
 	(void)cli->pass_input(cli, NULL, NULL); /* this and the next call only clean up */
 	(void)edge->guard(NULL, NULL, NULL);
 	if (x.err < 0 || !x.is_attached ||
 	    cli_get(cli, a, arena_printf(a, "%s/json", x.path), &container, &x.msg) < 0)
 		return cli_failed(cli, &x.msg);
-	(void)json_to_i64(json_get(json_get(container, "State"), "ExitCode"), &code); /* or 0 */
+	/* 0 if the answer lacks it */
+	(void)json_to_i64(json_get(json_get(container, "State"), "ExitCode"), &code);
 	return (uint8_t)code;
 }

@@ -274,7 +274,7 @@ int compose_wait_run(struct cli *cli)
 
 	if (result <= 0)
 		return result < 0 ? cli_failed(cli, &msg) : PROJECT_INTERRUPTED;
-	x.project.has_files = 0; /* makes `down` remove all its services */
+	x.project.has_files = 0; /* so `down` removes all services, not only those in the files */
 	if (o->downs > 0 &&
 	    compose_down_project(&x.project, &(struct strings){ NULL, 0 },
 				 &(struct down_options){ .remove_orphans = OPTION_YES }) != 0)

@@ -75,7 +75,8 @@ static int apply_run_flag(struct arena *a, enum run_id id, const struct run_flag
 	return 0;
 }
 
-/* text: NULL changes nothing, and "" removes the value. */
+/* Applies the value `text` of a swap flag to *to. NULL changes nothing, and "" removes the
+ * setting. */
 static int apply_swap_flag(struct arena *a, const char *text, int64_t max, int64_t **to)
 {
 	int64_t *value = arena_new(a, sizeof(*value));

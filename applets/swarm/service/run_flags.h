@@ -12,6 +12,6 @@
  * with msg. */
 [[nodiscard]] int run_flags_apply(struct arena *a, const struct service_flags *f,
 				  struct task_spec *t, struct errmsg *msg);
-/* Writes a line for each of these settings, for `inspect --pretty`. */
+/* Writes a line for each option of model/run.h and each swap setting, for `inspect --pretty`. */
 void run_flags_print(struct arena *a, const struct task_spec *t, struct buf *out);
 #endif

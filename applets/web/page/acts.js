@@ -119,8 +119,9 @@ async function planRollback(revisions, to) {
 	};
 }
 
-// revisions: undefined until they are known. Without `to`, the target is that of `swarmbox compose
-// rollback`, which refuses to undo a rollback.
+// Returns the "Roll back" button, if a rollback is possible. `revisions` is undefined until they
+// are loaded. Without `to`, the button chooses the revision like `swarmbox compose rollback`, which
+// refuses to undo a rollback.
 function rollbackButton(revisions, to) {
 	const newest = revisions?.at(-1);
 	return (

@@ -54,7 +54,8 @@ function problemsOfNode(node, tasks) {
 	];
 }
 
-// One click selects a whole command.
+// Wraps each quoted swarmbox command of the text in a code element, which one click selects as a
+// whole.
 function withCommands(text) {
 	return text.split(/'(swarmbox [^']+)'/).map((part, i) => (i % 2 ? h("code.command", part) : part));
 }

@@ -12,7 +12,8 @@ struct netview;
 
 enum {
 	WORKER_NETWORKS_MAX = 4096,
-	WORKER_GONE_MAX = 16, /* networks that are removed before their events arrive */
+	/* how many removed networks keep their names for the engine's late events */
+	WORKER_GONE_MAX = 16,
 };
 
 enum presence { NET_ABSENT, NET_UNKNOWN, NET_PRESENT };
@@ -43,7 +44,9 @@ struct task_bridge {
 	int checking; /* a network of that name exists: check whether it is ours */
 	/* swarmbox 0.1 created it, with an interface that our network code cannot use */
 	int is_early;
-	int replaces_early; /* the kernel may not have reported the removal of the 0.1 bridge yet */
+	/* this bridge replaces one of swarmbox 0.1, whose removal the kernel may not have reported
+	 * yet */
+	int replaces_early;
 	/* keep the network until this time, for the real task that follows a preflight (test)
 	 * task */
 	uint64_t kept_ms;
@@ -157,7 +160,8 @@ void resolver_mount(struct bridges *bridges, struct task *t);
  * step needs its own resolv.conf. */
 void resolver_mount_for_step(struct bridges *bridges, struct task *t,
 			     const struct worker_task *owner, uint32_t index);
-/* Returns one network of the task, with the names that the engine must not look up there. */
+/* Returns the task's network attachment with index i, together with the names that the engine's
+ * resolver must not look up in that network. */
 struct network_attachment resolver_attachment(struct bridges *bridges, const struct task *t,
 					      uint32_t i);
 /* Applies resolver_attachment to all networks of a shallow copy of a task. If the task restarts in

@@ -7,7 +7,7 @@
 #include <string.h>
 #include "applets/worker/network/host.h"
 
-enum { HELD_SUBNETS_MAX = 128 }; /* the managers store them with the node */
+enum { HELD_SUBNETS_MAX = 128 }; /* limited, because the managers store them with the node */
 
 static bool is_leftover(const struct task_bridge *bridge)
 {
@@ -27,7 +27,8 @@ struct task_bridge *leftover_bridges_find_overlap(struct bridges *bridges,
 	return NULL;
 }
 
-/* The networks of a container without an assigned task are unknown, so assume that it is in n. */
+/* The networks of a container without an assigned task are unknown, so such a container is assumed
+ * to be in this network. */
 bool leftover_bridges_is_vacant(const struct bridges *bridges, const struct task_bridge *bridge)
 {
 	for (struct map_entry *e = map_first(&bridges->tasks->all); e; e = map_next(e)) {
@@ -52,7 +53,8 @@ static void hold_subnet(struct bridges *bridges, const char *subnet)
 		*held = strings_with(a, held, arena_str(a, slice_of(subnet)));
 }
 
-/* If Docker is killed while it creates a bridge, the bridge remains but Docker does not list it. */
+/* Keeps new networks out of the subnets of bridges that only the kernel shows. If Docker is killed
+ * while it creates a bridge, the bridge remains but Docker does not list it. */
 static void hold_unknown_bridges(struct bridges *bridges)
 {
 	struct arena *a = bridges->step->arena;
@@ -176,8 +178,8 @@ static bool may_reuse(const struct bridges *bridges, const struct task_bridge *b
 		return false;
 	if (!has_same_name(bridges->step->arena, bridge, leftover))
 		return false;
-	/* n has no bridge of its own, so if it has containers, an earlier daemon put them into the
-	 * leftover. */
+	/* The network `bridge` has no bridge of its own in the engine. So if it has containers, an
+	 * earlier daemon has already put them into the leftover bridge. */
 	return leftover->is_stuck || has_containers(bridges, bridge);
 }
 
@@ -209,7 +211,7 @@ const char *leftover_bridges_blame(struct arena *a, const struct task_bridge *le
 			    leftover->name);
 }
 
-/* Returns why the engine lacks n. */
+/* Returns why the engine does not have this network. */
 static const char *explain_absence(struct bridges *bridges, const struct task_bridge *bridge)
 {
 	const struct task_bridge *other = leftover_bridges_find_overlap(bridges, bridge);

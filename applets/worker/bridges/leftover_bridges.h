@@ -11,18 +11,19 @@
 #define SB_APPLETS_WORKER_BRIDGES_LEFTOVER_BRIDGES_H
 #include "applets/worker/bridges/bridges.h"
 
-/* Returns a bridge whose network is no longer assigned to this node, and whose subnet overlaps n's;
- * or NULL. */
+/* Returns a bridge whose network is no longer assigned to this node, and whose subnet overlaps that
+ * of `bridge`; or NULL. */
 struct task_bridge *leftover_bridges_find_overlap(struct bridges *bridges,
 						  const struct task_bridge *bridge);
-/* Returns true if no task of this node may have a container in n. */
+/* Returns true if no task of this node may have a container in this network. */
 bool leftover_bridges_is_vacant(const struct bridges *bridges, const struct task_bridge *bridge);
 /* Notes the engine's reason for not removing a vacant bridge. */
 void leftover_bridges_note_stuck(struct bridges *bridges, struct task_bridge *bridge,
 				 const char *why);
-/* Clears n's stuck state, if set, because the bridge is gone or in use again. */
+/* Clears the bridge's stuck state, if set, because the bridge is gone or in use again. */
 void leftover_bridges_clear_stuck(struct bridges *bridges, struct task_bridge *bridge);
-/* Returns a bridge of a network that is no longer assigned, if network n may reuse it; or NULL. */
+/* Returns a bridge of a network that is no longer assigned, if the network `bridge` may reuse it;
+ * or NULL. */
 struct task_bridge *leftover_bridges_find_reusable(struct bridges *bridges,
 						   const struct task_bridge *bridge);
 /* Renews held_subnets, which include the bridges that only the kernel shows, and sets held_ms. */

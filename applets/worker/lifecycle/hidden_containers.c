@@ -42,8 +42,9 @@ static void note_living_process(struct lifecycle *life, struct worker_task *t)
 		container_end_without_container(life, t);
 }
 
-/* If the container is only missing from a list, it may still return with the engine's disk, so
- * PHASE_HELD decides. */
+/* Records that the container's process has ended. A container that was only missing from the
+ * engine's list may still return with the engine's disk, so the handling of PHASE_HELD decides
+ * about its task. */
 static void note_ended_process(struct lifecycle *life, struct worker_task *t)
 {
 	t->pid = t->running = t->is_sought = 0;

@@ -25,10 +25,14 @@ enum {
 	CALLING_PORT_FIRST = 61000,
 	CALLING_PORTS = 4096,
 	PORTS_OF_VISIT = 4, /* only this many of a service's ports are probed */
-	TASKS_OF_PORT = 8, /* with more tasks, a port gets one probe */
+	/* a port gets one probe for each task, but only one in total if it has more tasks than
+	 * this */
+	TASKS_OF_PORT = 8,
 	VISIT_PROBES_MAX = 56,
 	SUSPECTS_MAX = 32,
-	SERVICES_OF_ROUND = 64, /* even a service with nothing to probe takes time to parse */
+	/* the most services in one round; limited because even a service with nothing to probe
+	 * takes time to parse */
+	SERVICES_OF_ROUND = 64,
 };
 
 enum check_kind {
@@ -55,12 +59,14 @@ struct round_visit {
 	struct round_visit *next;
 	const char *key, *service_id, *node_id;
 	struct round_check *checks;
-	bool leaves_ports; /* another node's visit decides whether any port listens */
+	/* a port could not be probed from here, so this visit must not report that no port
+	 * listens */
+	bool leaves_ports;
 };
 
 struct round_suspect {
 	uint32_t rounds; /* consecutive rounds with this kind of problem */
-	uint64_t seen; /* the number of the last such round */
+	uint64_t seen; /* the number of the last round in which the problem was seen or kept */
 	uint64_t probed; /* like `seen`, but ignoring rounds in which the probe was skipped */
 	enum problem_kind kind;
 	char subject[PROBLEM_SUBJECT_MAX], detail[PROBLEM_DETAIL_MAX];
@@ -69,7 +75,9 @@ struct round_suspect {
 struct round_planning {
 	struct connectivity_probes *r;
 	const struct data_plane *d;
-	struct map done; /* keys of visits, and "NETWORK-ID NODE-ID" */
+	/* what this round already probes: the keys of visits, and "NETWORK-ID NODE-ID" for network
+	 * checks */
+	struct map done;
 	struct round_visit *visit;
 	const struct netmap_node *own, *node;
 	uint32_t probes_end;
@@ -200,7 +208,8 @@ static void plan_port_check(struct round_planning *p, const struct netmap_port *
 	add_probe(p->r, c, PROBE_CONNECT, ip_of_v4(task->address), task->port);
 }
 
-/* lb answers 502 for tasks that do not listen, so the tasks are probed directly, in turn. */
+/* Plans a direct probe of one of a route's tasks, taking the tasks in turn. A probe of lb would not
+ * show a task that does not listen, because lb accepts the connection and answers 502. */
 static void plan_backend_check(struct round_planning *p, const struct netmap *map, uint16_t port)
 {
 	for (uint32_t i = 0; port && i < map->network_count; i++) {
@@ -284,11 +293,11 @@ static void plan_network_check(struct round_planning *p, const struct netmap_net
 	if (!c)
 		return;
 	c->is_encrypted = network->encrypted;
-	/* A kernel answers about one datagram a second with "port unreachable". If the full
-	 * datagram hits that limit, the small one after it gets no answer either. The tunnel may
-	 * send the full datagram and the next packet as one unit, which a firewall drops as a
-	 * whole. So the connection goes between the datagrams, because its packet is
-	 * retransmitted. */
+	/* The order of the three probes matters. The full-size datagram goes before the small one:
+	 * a kernel answers only about one datagram a second with "port unreachable", and if the
+	 * full one hits that limit, the small one gets no answer either. The TCP connection goes
+	 * between them: the tunnel may send the full datagram and the next packet as one unit,
+	 * which a firewall drops as a whole, and only TCP retransmits its packet. */
 	add_probe(p->r, c, PROBE_FULL, ip_of_v4(task->address), CLOSED_PORT);
 	add_probe(p->r, c, PROBE_CONNECT, ip_of_v4(task->address), CLOSED_PORT);
 	add_probe(p->r, c, PROBE_SMALL, ip_of_v4(task->address), CLOSED_PORT);
@@ -344,13 +353,15 @@ static bool begin_round_visit(struct round_planning *p, const char *service_id,
 	return true;
 }
 
-/* Only a node that runs the tunnel reports that it is behind NAT. */
+/* Returns true if the node has reported that it is behind NAT. Only a node that runs the tunnel
+ * reports that. */
 static bool is_node_behind_nat(const struct netmap_node *node)
 {
 	return node->key && strchr(node->key, '@');
 }
 
-/* A node behind NAT is reached only in encrypted networks. */
+/* Returns true if plain VXLAN reaches the node. If either node is behind NAT, only encrypted
+ * networks work between them. */
 static bool has_plain_path(const struct round_planning *p, const struct netmap_node *node)
 {
 	return !is_node_behind_nat(node) && !is_node_behind_nat(p->own);
@@ -375,9 +386,10 @@ static bool should_probe_ports(const struct round_planning *p, const struct netm
 {
 	if (node == p->own) /* other nodes normally probe this node's ports */
 		return p->d->nodes.node_count == 1 || has_local_port(p->d, map);
-	if (is_silent_in_ingress(p, node)) /* the node's silence is the better explanation */
+	/* the node is silent altogether, which is reported instead */
+	if (is_silent_in_ingress(p, node))
 		return false;
-	/* the node has no address outside the tunnel */
+	/* Skip a node that has no address outside the tunnel. */
 	if (netmap_is_in_tunnel(ip_v4(netmap_path(&p->d->self, node))))
 		return false;
 	return has_plain_path(p, node) || (p->ingress && p->ingress->is_encrypted);
@@ -406,7 +418,8 @@ static void plan_network_checks(struct round_planning *p, const struct netmap *m
 	}
 }
 
-/* from_host: this host itself connects to the ports, as a client would. */
+/* Plans the probes of the service's published TCP ports at the visited node. from_host: this host
+ * itself connects to the ports, as a client would. */
 static void plan_port_checks(struct round_planning *p, const struct netmap *map, bool from_host)
 {
 	/* A node connects to its own ports from the address of one of its tasks. */
@@ -715,7 +728,9 @@ static struct round_finding judge_round_check(struct connectivity_probes *r,
 		break;
 	case CHECK_PORT:
 		return judge_port_check(r, c);
-	case CHECK_ROUTE: /* if nothing listens there, that node's lb says why */
+	/* a refused connection is not reported here: that node's lb reports why it does not
+	 * listen */
+	case CHECK_ROUTE:
 		if (has_probe_failed(probes))
 			return (struct round_finding){ PROBLEM_ROUTE_UNREACHED, c->what };
 		break;
@@ -727,7 +742,9 @@ static struct round_finding judge_round_check(struct connectivity_probes *r,
 		if (has_probe_failed(probes))
 			return (struct round_finding){ PROBLEM_DNS_UNREACHED, c->what };
 		break;
-	case CHECK_CALL: /* our rules drop a first refusal, so the task must be known to listen */
+	/* our firewall rules drop the first refusal, so report silence only if the direct probe
+	 * shows that the task listens */
+	case CHECK_CALL:
 		if (count_outcomes(probes, c->count, PROBE_UNANSWERED) == c->count - 1 &&
 		    probes[c->count - 1].outcome == PROBE_ACCEPTED)
 			return (struct round_finding){

@@ -59,7 +59,7 @@ struct connectivity_probe {
 	enum probe_kind kind;
 	struct ip address;
 	uint16_t port;
-	enum probe_outcome outcome; /* the driver sets it */
+	enum probe_outcome outcome; /* set by the code that sends the probe */
 	/* The following fields are only for frames. All nodes have the same gateway address, so
 	 * only a frame can address a particular node. */
 	int link; /* the network's VXLAN device */

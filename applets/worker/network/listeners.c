@@ -1,10 +1,10 @@
 /* Asks the kernel where tasks listen: for named_ports.h, and to report the route ports at which a
- * task refuses connections (model/condition.h). Implements a part of kernel.h. The programs see no
- * connection.
+ * task refuses connections (model/condition.h). Implements a part of kernel.h. The tasks' programs
+ * see no connection from this check.
  *
- * The kernel's tables do not show whether a listener at :: accepts IPv4, which lb uses. So a line
- * of the query may end with " ADDRESS PORT,PORT". The edge tries such listeners at that address,
- * and ends the task's answer with "!PORT,PORT" for the ports that refuse.
+ * The kernel's socket tables do not show whether a listener at :: accepts IPv4, which lb uses. So a
+ * line of the query may end with " ADDRESS PORT,PORT". The daemon's I/O code tries such listeners
+ * at that address, and ends the task's answer with "!PORT,PORT" for the ports that refuse.
  *
  * No event reports that a program has opened a port, and each query makes the kernel walk a table
  * of the whole host. So the node queries often after a start and less often later. It also queries
@@ -22,12 +22,14 @@ enum {
 	LOOK_MIN_MS = 100,
 	/* while a task should soon listen, the pause is the task's age divided by this */
 	LOOK_AGE_PARTS = 16,
-	LOOK_AWAITED_MS = 3000, /* the longest pause while a release may wait */
+	LOOK_AWAITED_MS = 3000, /* the longest pause while a rollout may be waiting for the port */
 	/* the longest pause for any missing listener; also the end of frequent queries */
 	LOOK_EXPECTED_MS = 60000,
 	LOOK_MAX_MS = 300000,
 	QUESTION_BYTES_MAX = 1 << 20,
-	LISTENERS_MAX = 90, /* with more, the edge may have cut a table */
+	/* with this many listeners, the answer may be truncated, so no port is reported as
+	 * refusing */
+	LISTENERS_MAX = 90,
 	ENGINE_RESOLVER = 0x7f00000b, /* Docker listens there in each container */
 };
 
@@ -87,7 +89,9 @@ static void set_task_refusal(struct worker_kernel *kernel, struct worker_task *t
 	    strcmp(t->refusal.listeners, now->listeners) == 0)
 		return;
 	t->refusal = *now;
-	if (!t->restart.is_report_owed) /* else a crash loop would bypass its budget */
+	/* a delayed report is pending; reporting now would let a crash loop bypass the rate
+	 * limit */
+	if (!t->restart.is_report_owed)
 		task_changed(kernel->tasks, t);
 }
 
@@ -283,7 +287,8 @@ static uint64_t time_to_listen_s(const struct plane_record *r, const struct work
 	return r->deadline_s > CONDITION_PORT_S ? r->deadline_s : CONDITION_PORT_S;
 }
 
-/* An overdue port stays overdue, even though a new daemon restarts the timer. */
+/* Updates which of the task's ports refuse connections, from the kernel's answer in `lines`. An
+ * overdue port stays overdue, even though a new daemon restarts the timer. */
 static void judge_task_ports(struct worker_kernel *kernel, struct worker_task *t,
 			     struct named_task *n, struct slice lines)
 {
@@ -320,7 +325,7 @@ void listeners_take(struct worker_kernel *kernel, struct slice lines)
 		struct named_task *n = map_get(&kernel->plane->named_tasks, id);
 		const struct plane_record *r = find_task_record(kernel, t);
 
-		if (!r || !n || !part.len) /* without tables, nothing is known */
+		if (!r || !n || !part.len) /* the answer has no socket tables for this task */
 			continue;
 		if (may_listen_at_name(kernel->plane, r, t))
 			kernel->plane_due |= named_ports_read(kernel->plane, t->spec, part);

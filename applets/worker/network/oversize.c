@@ -88,7 +88,8 @@ void oversize_widen_tunnel(const struct data_plane *d, struct buf *out)
 
 	if (!tunnel || tunnel->mtu >= ETHERNET_MTU)
 		return;
-	/* The check before the swarm switches paths also sends full-size packets. */
+	/* Also raise the MTU during the check that precedes a switch to or from encryption, because
+	 * that check sends full-size packets. */
 	if (d->nodes.checks_both_paths || has_too_large_network(d))
 		link_set_mtu(out, tunnel->index, ETHERNET_MTU);
 }

@@ -1,14 +1,14 @@
 /* oversize.h - packets that are larger than a network carries. Pure.
  *
- * A network's MTU is smaller than Ethernet's. A container that routes for others, as with
- * Docker-in-Docker or a VPN, lets them announce a maximum segment size (MSS) that does not fit, and
- * their peers may never receive the ICMP error. So the node lowers the MSS of each TCP connection
- * that it forwards into or out of a network.
+ * A swarm network's MTU is smaller than Ethernet's. A container may route for inner clients, as
+ * with Docker-in-Docker or a VPN. These clients announce a maximum segment size (MSS) that does not
+ * fit the network, and their peers may never receive the ICMP error. So the node lowers the MSS of
+ * each TCP connection that it forwards into or out of a network.
  *
- * The containers of a network that was made for plain VXLAN, and uses the tunnel, keep an MTU that
- * the tunnel cannot carry in one packet. Their connections get the tunnel's MSS, and other full
- * packets cross the hosts in two fragments. Path MTU discovery cannot do that job: a VXLAN device's
- * ICMP error does not reach the sender of a translated connection.
+ * If a network was created for plain VXLAN and now uses the encrypted tunnel, its containers keep
+ * an MTU that the tunnel cannot carry in one packet. Their TCP connections get the tunnel's MSS,
+ * and other full-size packets travel between the hosts in two fragments. Path MTU discovery cannot
+ * replace this: a VXLAN device's ICMP error does not reach the sender of a connection with NAT.
  */
 #ifndef SB_APPLETS_WORKER_NETWORK_OVERSIZE_H
 #define SB_APPLETS_WORKER_NETWORK_OVERSIZE_H

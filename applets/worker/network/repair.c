@@ -40,7 +40,8 @@ static struct slice index_as_key(const int *index)
 	return (struct slice){ (const char *)index, sizeof(*index) };
 }
 
-/* The kernel gives a bridge the least MTU of its ports, until a program sets the bridge's own. */
+/* Restores the MTU after an interface's MTU was lowered. The kernel gives a bridge the least MTU of
+ * its ports, until a program sets the bridge's own. */
 static void repair_mtu(struct data_plane *d, const struct link *before, const struct link *now)
 {
 	const struct plane_network *n =
@@ -67,7 +68,8 @@ void repair_link(struct data_plane *d, const struct link *before, const struct l
 
 	if (now->mtu < before->mtu)
 		repair_mtu(d, before, now);
-	/* An interface that the engine removes is turned off first. */
+	/* Remember an interface that was detached from our bridge while it is up, so that it is
+	 * attached again. The engine turns an interface off before removing it. */
 	if (now->master || !now->is_up) {
 		mem_free(map_remove(&d->orphans, index_as_key(&now->index)));
 	} else if (is_our_bridge(bridge) && !now->vxlan_id) {
@@ -103,7 +105,8 @@ bool data_plane_rebuild(struct data_plane *d, const char *network_id, struct buf
 	return true;
 }
 
-/* An interface that is turned off loses its IPv6 addresses, too. */
+/* Restores a bridge's gateway address that was removed. An interface also loses its IPv6 addresses
+ * when it is turned off. */
 void repair_address(struct data_plane *d, const struct link_address *removed)
 {
 	struct plane_network *n = network_of_bridge(d, removed->index);
@@ -113,13 +116,14 @@ void repair_address(struct data_plane *d, const struct link_address *removed)
 		return;
 	fib_restore_address(&d->repairs, removed->index, removed->address,
 			    family == IP_V4 ? n->subnet_bits : n->ipv6.bits);
-	/* The kernel has removed the routes of forwarding.h, without a notification. */
+	/* With the address, the kernel has silently removed the routes of forwarding.h, so add them
+	 * again. */
 	if (n->is_ingress && n->forwarded)
 		n->has_lost_entries = n->is_due = 1;
 }
 
-/* The kernel also reports our own removals. Those entries are no longer wanted, so they are not
- * restored. */
+/* Restores a neighbour or forwarding entry that was removed. The kernel also reports our own
+ * removals, but those entries are no longer wanted, so they are not restored. */
 static void repair_entry(struct data_plane *d, const struct link_entry *removed)
 {
 	char of_mac[MAC_KIND_MAX];
@@ -193,7 +197,8 @@ void repair_network(struct data_plane *d, struct plane_network *n, struct buf *o
 	}
 	if (!n->has_lost_entries)
 		return;
-	/* After a flush, most notifications were lost, so send all entries again. */
+	/* When another program flushes the kernel's entries, most notifications are lost, so send
+	 * all of the network's entries again. */
 	n->has_lost_entries = 0;
 	snprintf(key, sizeof(key), "%08x neighbour", (unsigned)n->bridge);
 	wanted_repeat(&d->entries, key);

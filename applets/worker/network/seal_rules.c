@@ -27,7 +27,8 @@ bool seal_rules_are_wanted(const struct data_plane *d)
 	return d->leaving ? d->has_seal && !d->is_vacated : d->nodes.is_sealed;
 }
 
-/* key: NFT_META_IIFNAME or NFT_META_OIFNAME. */
+/* Begins a rule that matches the interfaces of sealed_bridges[index]. key: NFT_META_IIFNAME or
+ * NFT_META_OIFNAME. */
 static void begin_bridge_rule(struct nft_rule *rule, const char *chain, uint32_t key, size_t index)
 {
 	nft_rule_begin(rule, rule->out, rule->table, chain);
@@ -48,7 +49,8 @@ static void begin_seal_chain(struct buf *out, struct nft_table table, const char
 	nft_rule_end(&rule);
 }
 
-/* A refusal lets a program fail at once, instead of after its timeout. */
+/* Adds rules that reject the containers' packets. A rejection lets a program fail at once, instead
+ * of after its timeout. */
 static void refuse_containers(struct buf *out, struct nft_table table, const char *chain)
 {
 	struct nft_rule rule = { .out = out, .table = table };

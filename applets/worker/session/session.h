@@ -25,7 +25,8 @@ struct older_swarm {
 struct worker_session {
 	struct step_context *step;
 	const struct worker_engine *engine;
-	int is_up, synced; /* synced: changes apply to the assignment with `version` */
+	/* synced: the node has the leader's assignment `version`, and can apply changes to it */
+	int is_up, synced;
 	uint64_t id, version, generation; /* generation: counts the complete assignments */
 	int settled; /* the complete first assignment has arrived */
 	int is_partial; /* the leader has announced more changes than have arrived */

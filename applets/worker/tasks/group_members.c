@@ -43,7 +43,8 @@ static const char *find_awaited_step(const struct worker_task *t, const struct w
 {
 	if (!o)
 		return "start";
-	/* A container's volumes can be shared after its end. */
+	/* A sidecar that shares only volumes need not wait for a main container that has finished:
+	 * its volumes remain. */
 	if (share->kind == SHARE_VOLUMES && has_finished(o))
 		return NULL;
 	/* A stopped sidecar is only created, so the main container only has to exist. */
@@ -109,8 +110,8 @@ bool group_members_hold_task(struct worker_tasks *tasks, struct worker_task *t)
 		const char *step = find_awaited_step(t, o, share);
 
 		if (!step && o->phase == PHASE_INSPECT)
-			/* if the main container turns out to have restarted, its sidecars are
-			 * stopped */
+			/* Wait until the main container is inspected: if it turns out to have
+			 * restarted, its sidecars are stopped. */
 			return true;
 		if (!step)
 			continue;
@@ -193,7 +194,7 @@ static void evict_guests_of(struct worker_tasks *tasks, const struct worker_task
 				restartable_halt(tasks, t, END_ORDERED);
 			continue;
 		}
-		/* the managers store this cause for the next daemon */
+		/* the managers store this cause, so it survives a restart of the daemon */
 		t->err_causes = CAUSE_OWNER_ENDED;
 		task_changed(tasks, t);
 		task_run(tasks, t);
@@ -243,7 +244,8 @@ bool group_members_may_be_killed(const struct worker_task *t, const struct conta
 
 	if (!is_guest_task(t))
 		return false;
-	/* The node knows another reason for this end. */
+	/* The sidecar's end has another explanation: a requested stop, a recorded end, or lack of
+	 * memory. */
 	if (task_must_halt(t) || t->restart.end || c->out_of_memory)
 		return false;
 	if (t->tries >= LOOKS_MAX)
@@ -315,8 +317,8 @@ void group_members_run(struct worker_tasks *tasks)
 
 		if (is_guest_task(t))
 			check_one_guest(tasks, t);
-		/* Restored managers may give the awaited sidecar another main container, or
-		 * none. */
+		/* Check again each main container that waits for its sidecars to stop. After a
+		 * restore, the managers may give such a sidecar another main container, or none. */
 		if (t->awaits_guests && t->phase == PHASE_RUNNING)
 			task_run(tasks, t);
 	}

@@ -81,7 +81,7 @@ static uint64_t cut_decimal(struct slice *rest, char end)
 {
 	uint64_t n = 0;
 
-	(void)slice_to_u64(slice_cut(rest, end), INT64_MAX, &n); /* else it is 0 */
+	(void)slice_to_u64(slice_cut(rest, end), INT64_MAX, &n); /* 0 if it is not a number */
 	return n;
 }
 
@@ -96,7 +96,7 @@ void confirmations_recall(struct duties *duties, struct slice text, bool is_of_t
 		c.step = cut_decimal(&line, ' ');
 		c.at_ns = cut_decimal(&line, ' ');
 		c.began_ms = cut_decimal(&line, ' ');
-		c.began_ns = cut_decimal(&line, ' '); /* a cut line only seems older */
+		c.began_ns = cut_decimal(&line, ' '); /* a truncated number only seems older */
 		if (!is_of_this_boot)
 			c.began_ms = 0;
 		if (id.len == ID_LEN && c.began_ns)

@@ -4,15 +4,19 @@
 #include "applets/lib/model/volume.h"
 
 enum {
-	QUIET_TRIES = 20, /* this many refusals are not reported */
+	/* this many refused fetches of a copy are retried without a report to the leader */
+	QUIET_TRIES = 20,
 	REST_MAX_MS = 20000, /* the longest pause between two snapshots */
 	TOO_SLOW_MS = 300000, /* the pause after a snapshot that froze the task for too long */
-	CHANGE_AGAIN_MS = 2500, /* the leader withdraws a failed change, if it gets the report */
+	/* the first pause before a failed restore, clear or removal is retried; the leader
+	 * withdraws the job if it receives the failure's report */
+	CHANGE_AGAIN_MS = 2500,
 	CHANGE_AGAIN_MAX_MS = 60000,
 	/* a move makes another preliminary copy if the first took longer, since much has changed
 	 * meanwhile */
 	QUICK_DRAFT_MS = 5000,
-	QUICK_REDRAFT_MS = 600000, /* the limit for a later draft, which mostly compares files */
+	/* like QUICK_DRAFT_MS, for the later preliminary copies, which mostly compare files */
+	QUICK_REDRAFT_MS = 600000,
 	LONG_DRAFT_MS = 60000,
 	DRAFTS_MAX = 3,
 	/* A leader below this level treats `is_full` as a failed copy, even after a success. */
@@ -37,8 +41,8 @@ bool volume_transfers_is_resting(struct duties *duties, const struct transfer *x
 	return t && t->phase == PHASE_RESTARTABLE;
 }
 
-/* A move's preliminary copy (a draft) need not be consistent, so any container may run or start
- * during it. */
+/* Returns true if the node may send the volumes now. A move's preliminary copy (a draft) need not
+ * be consistent, so any container may run or start during it. */
 bool volume_transfers_may_send(struct duties *duties, const struct transfer_assignment *assignment)
 {
 	const struct transfer *x = assignment->what;
@@ -50,8 +54,9 @@ bool volume_transfers_may_send(struct duties *duties, const struct transfer_assi
 	       (!x->slot || volume_transfers_is_draft(x) || !writers_block(duties->tasks, x));
 }
 
-/* The list of volumes cannot show that a copy or an anonymous volume is gone, so a report must.
- * The leader gives a removal a `level` if the node has only a copy. */
+/* Returns true if the node must report this removal when it is done. Its list of volumes cannot
+ * show that a copy or an anonymous volume is gone. The leader sets `level` in a removal if the node
+ * has only a copy. */
 bool volume_transfers_reports_removal(const struct transfer *x)
 {
 	return x->action == TRANSFER_REMOVE &&
@@ -68,7 +73,8 @@ void volume_transfers_wake_tasks(struct duties *duties)
 	}
 }
 
-/* The note of a move is needed until its data is in the volumes. */
+/* Returns true if the job needs the marker that a move to this node has begun (MOVE_FOLDER). The
+ * marker is needed until the move's data is in the volumes. */
 static bool needs_move_note(const struct transfer *x)
 {
 	return transfer_is_move(x) || x->action == TRANSFER_RESTORE;
@@ -87,7 +93,8 @@ bool volume_transfers_keep_copy(const struct duties *duties, const char *slot)
 		if (!is_move_note || needs_move_note(x))
 			return true;
 	}
-	/* Without the leader's whole list, any copy may be needed. */
+	/* Keep every copy until the leader's complete list of assignments has arrived, because that
+	 * list may name this copy. */
 	return !duties->session->settled;
 }
 
@@ -108,8 +115,8 @@ static bool is_held_by(struct duties *duties, const struct transfer_assignment *
 	const struct transfer *x = assignment->what;
 	const bool sends_final = x->action == TRANSFER_SEND && transfer_is_final(x);
 
-	/* A running job replaces the volumes' content, or sends their final state from this
-	 * node. */
+	/* Hold the task back while a job replaces the content of its volumes, or sends their final
+	 * state from this node. */
 	if (assignment->job && (assignment->is_change || sends_final))
 		return writers_mounts(duties->tasks, t, &x->volumes);
 	/* Otherwise only a pending change holds tasks back, and not after it has failed. */
@@ -117,8 +124,8 @@ static bool is_held_by(struct duties *duties, const struct transfer_assignment *
 		return false;
 	if (!writers_mounts(duties->tasks, t, &x->volumes))
 		return false;
-	/* A change that waits for a running task holds back no other task, which may be the running
-	 * task's replacement. */
+	/* While a restore, clear or removal still waits for a running task to end, it holds back no
+	 * other task, because that one may be the running task's replacement. */
 	return !writers_block(duties->tasks, x);
 }
 
@@ -137,7 +144,7 @@ bool volume_transfers_hold_task(struct duties *duties, const struct worker_task 
 		if (is_held_by(duties, assignment, t->spec))
 			return true;
 	}
-	/* A container starts only after its check has passed (start_checks.c). */
+	/* A container starts only after the check of its volumes has passed (start_checks.c). */
 	return t->phase == PHASE_READY && !is_checked;
 }
 
@@ -192,7 +199,7 @@ void volume_transfers_fetch_ended(struct duties *duties, struct transfer_assignm
 	struct slice result = ev->result;
 	struct slice head = slice_cut(&result, ' ');
 
-	if (ev->err == 0) /* a draft has no result */
+	if (ev->err == 0) /* a preliminary copy has no result, and leaves `step` at 0 */
 		(void)slice_to_u64(slice_cut(&head, ','), LINEAGE_NUMBER_MAX, &copied.step);
 	const bool lacks_room = slice_is(slice_cut(&head, ','), TRANSFER_RESULT_FULL);
 
@@ -209,13 +216,14 @@ void volume_transfers_fetch_ended(struct duties *duties, struct transfer_assignm
 		if (++assignment->drafts < DRAFTS_MAX && took_ms > quick_ms &&
 		    !assignment->has_failed)
 			return;
-		/* The tasks stop now. Start no further preliminary copy, because the tasks' end
-		 * would cancel its unpacking. */
+		/* This was the last preliminary copy, so the managers now stop the tasks. Start no
+		 * further one, because the tasks' end would cancel its unpacking. */
 		assignment->due_ms = duties->step->now_ms + TOO_SLOW_MS;
 	}
 	if (ev->err == ERR_DENIED && (assignment->tries < QUIET_TRIES || assignment->has_failed))
 		return;
-	/* A report would end the move, although its next job continues where this job broke. */
+	/* Retry a long preliminary copy that broke off, without a report: a report would end the
+	 * move, although the next attempt continues where this one stopped. */
 	if (ev->err == ERR_IO && copied.is_draft && took_ms > LONG_DRAFT_MS &&
 	    ++assignment->failures <= DRAFTS_MAX)
 		return;
@@ -247,8 +255,8 @@ void volume_transfers_change_ended(struct duties *duties, struct transfer_assign
 	status_usage(duties->session, &(struct session_report){ .copied = &copied });
 }
 
-/* Pauses after sending, so that neither frequent requests nor a large volume keep the task frozen
- * most of the time. */
+/* Delays the next copy after sending one, so that neither frequent requests nor a large volume keep
+ * the task frozen most of the time. */
 static void rest_after_sending(struct duties *duties, struct transfer_assignment *assignment,
 			       int err)
 {
@@ -275,7 +283,8 @@ void volume_transfers_send_ended(struct duties *duties, struct transfer_assignme
 							       assignment->what->generation,
 							       .causes = CAUSE_VOLUME_LOST,
 							       .step = assignment->step } });
-	if (err < 0 || !assignment->has_marked) /* the peer reports each further step */
+	/* for later copies, the receiver reports the counter */
+	if (err < 0 || !assignment->has_marked)
 		volume_report_changed(duties->volumes, 0);
 	assignment->has_marked = err == 0;
 	/* A copy has no version counter while one of its volumes does not exist yet. */

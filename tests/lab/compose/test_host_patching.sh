@@ -12,7 +12,8 @@ manager=1
 
 # ask PORT [ROW]: makes the service at PORT append ROW, or without ROW prints all its rows.
 ask() { x 0 curl -sSf -m 2 "http://$("$LAB" ip $manager):$1/cgi-bin/rows?${2:-}"; }
-# Writes rows until the file "stop" exists. Each row's file is written before the row.
+# Appends numbered rows to the services at both ports until the file "stop" exists. The file
+# "acknowledged" gets each row that both have accepted. Each row goes to port 8081 first.
 write_on() {
 	local row=0
 	until [ -e stop ]; do

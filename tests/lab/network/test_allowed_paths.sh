@@ -10,7 +10,8 @@ for i in 1 2 3; do for program in iptables ip6tables; do x "$i" $program -P FORW
 check "init" sb 1 init --advertise-addr "$(address 1)"
 for i in 2 3; do check "host $i joins" join "$i" --token "$(token 1 worker)" "$(address 1)"; done
 
-# This task's default route is in a network that host 1 lacks.
+# create NAME HOST PORT [OPTION...]: creates a service that publishes PORT. The service `far` has
+# its default route in a network that host 1 lacks.
 create() { sb 1 service create -q --name "$1" --constraint "node.hostname==$2" -p "$3:80" "${@:4}" lab/box; }
 check "a network with IPv6" sb 1 network create -d overlay --ipv6 aside
 check "a published service in it" create far h2 8110 --network aside

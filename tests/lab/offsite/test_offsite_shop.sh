@@ -29,7 +29,8 @@ returns() {
 
 must "a swarm" sb 1 init --advertise-addr "$(address 1)"
 must "a checkout" shop_install 1
-# The temporary server passes this health check, while an init script sleeps.
+# PostgreSQL's temporary server, which runs the init scripts, already passes this health check while
+# an init script sleeps.
 cat >"$(shop_folder 1)/compose.override.yaml" <<END
 services:
   db:

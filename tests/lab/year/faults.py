@@ -78,7 +78,8 @@ def health_notices(operator, host):
     if host != MANAGER:
         judge.health_names_outages(operator.shop, [f"h{host}"])
     elif judge.health().status not in (NO_ANSWER, HOST_IS_OFF):
-        # Without its cable, the manager can only tell that the other nodes are gone.
+        # When its own network cable is pulled, the manager can only report that the other nodes are
+        # gone.
         judge.health_names_outages(operator.shop, ["node"])
 
 

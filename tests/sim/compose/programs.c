@@ -302,7 +302,7 @@ static int signal_program(const struct program_call *x)
 	const char *target = arena_str(&x->host->sim->data, x->request->target);
 	const int kills = strstr(target, "KILL") || strstr(target, "signal=9");
 
-	x->host->engine.is_overdue = kills; /* the event names that signal */
+	x->host->engine.is_overdue = kills; /* makes the event name SIGKILL */
 	engine_event(x->host, x->container, "kill");
 	x->host->engine.is_overdue = 0;
 	if (kills)

@@ -137,7 +137,8 @@ static int run_exit(const struct tool_call *c)
 {
 	uint64_t status = STATUS_MAX;
 
-	(void)slice_to_u64(slice_of(c->args[0]), STATUS_MAX, &status); /* else it fails */
+	/* an invalid number gives STATUS_MAX */
+	(void)slice_to_u64(slice_of(c->args[0]), STATUS_MAX, &status);
 	return (int)status;
 }
 

@@ -17,7 +17,7 @@ struct tools_mount {
 	int is_read_only;
 };
 
-/* What a command sees. */
+/* The files, variables and host name that a simulated command sees. */
 struct tools_view {
 	struct memfs *fs;
 	const char *folder, *hostname;

@@ -49,12 +49,14 @@ TEST(a_released_record_has_its_origin_and_its_folders)
 	CHECK_STR(blog->checkout, "/root/blog");
 	CHECK_STR(blog->remote, "example.org/blog");
 	CHECK(strings_have(&blog->images, "lab/box") && strings_have(&blog->listed, "./uploads"));
-	CHECK(slice_has_prefix(slice_of(blog->sources), "eyJjb21wb3NlLnlhbWwi")); /* compose.yaml */
+	/* base64 of {"compose.yaml" */
+	CHECK(slice_has_prefix(slice_of(blog->sources), "eyJjb21wb3NlLnlhbWwi"));
 	CHECK_STR(labels_get(&blog->folders, "blog:./uploads"), UPLOADS);
 	CHECK_STR(labels_get(&notes->folders, "notes:./data"), "/root/notes/data");
 }
 
-/* Other digests would make the next `up` report conflicts, or replace the tasks. */
+/* If today's code computed other digests than the release that wrote the record, the next `up`
+ * would report conflicts, or replace the tasks. */
 TEST(a_released_projects_files_have_the_digests_and_the_version_of_its_record)
 {
 	begin_projects_test();
@@ -105,7 +107,7 @@ TEST(a_released_secret_remembers_its_rotation)
 	const struct payload *word = state_find_name(&state, OBJECT_SECRET, "blog_word");
 
 	CHECK(word && slice_has_prefix(slice_of(word->superseded), "9npvhep8nmo8ofsls02pafd9j:"));
-	CHECK_STR(word->spec.data, "cm90YXRlZAo="); /* rotated */
+	CHECK_STR(word->spec.data, "cm90YXRlZAo="); /* base64 of "rotated\n" */
 }
 
 TEST(a_released_login_keeps_its_limits)

@@ -280,7 +280,7 @@ TEST(a_damaged_segment_or_one_of_another_network_is_not_joined)
 	}
 }
 
-/* Swapping two words keeps the checksums right. */
+/* The test changes a header field by swapping two 16-bit words, which keeps the checksums valid. */
 TEST(only_the_next_segment_of_the_same_stream_is_joined)
 {
 	static const size_t words[] = { INNER + 12, INNER + 16, TCP, TCP + 6, TCP + 8, TCP + 20 };

@@ -70,7 +70,7 @@ static bool take_restic_complaint(struct restic_output *o, struct slice line, ui
 	const struct slice name = slice_cut(&rest, ')');
 	char request[RESTIC_REQUEST_MAX];
 
-	/* cutting keeps the id */
+	/* if the request's name is truncated, its id still fits */
 	(void)snprintf(request, sizeof(request), "%.*s", SLICE_ARGS(name));
 	if (slice_has_prefix(rest, " operation successful")) {
 		forget_restic_errors(o, request);
@@ -203,8 +203,9 @@ static int count_url_folders(const char *url)
 	return words > 2 ? words - 2 : 0; /* without the colon and the host */
 }
 
-/* restic has one status for all these errors. A proxy or another server may allow more folders than
- * rest-server, so such a destination is not refused beforehand. */
+/* The errors are recognised by their text, because restic has one exit status for all of them. A
+ * URL with too many folders for rest-server is explained only here, and not refused beforehand,
+ * because a proxy or another server may allow more folders. */
 const char *restic_output_advice(const struct restic_output *o, const char *destination)
 {
 	if (has_restic_error(o, "x509: certificate signed by unknown authority"))

@@ -28,7 +28,7 @@ struct restic_retry {
 struct restic_output {
 	struct arena *arena;
 	uint64_t quiet_max_ms;
-	struct restic_report report; /* read, as are the next three */
+	struct restic_report report; /* callers may read this and the next three fields */
 	struct errmsg progress;
 	struct errmsg first, last; /* the first and the last error */
 	uint64_t moved_ms, amount, traffic_bytes; /* private, as is the next */

@@ -85,7 +85,7 @@ void staging_pool_file(struct capture *capture, int pool, struct volume_reader *
 		if (capture_keeps(name))
 			job_check(fremovexattr(fd, name), f->name);
 	}
-	if (lseek(fd, 0, SEEK_END) > f->st.st_size) /* a reflink shortens no file */
+	if (lseek(fd, 0, SEEK_END) > f->st.st_size) /* a reflink would not shorten the old file */
 		job_check(ftruncate(fd, f->st.st_size), f->name);
 	if (ioctl(fd, STAGING_POOL_REFLINK, r->fd) == 0)
 		close(r->fd);

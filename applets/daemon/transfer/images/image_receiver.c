@@ -61,7 +61,8 @@ static struct list list_bases(struct job *job, const struct image_offer *o)
 
 /* ---- containerd's store ---- */
 
-/* Before API 1.47, the list omits an image that lacks a blob. */
+/* Returns true if the engine has all blobs of the image. Before API 1.47, the engine's list of
+ * images omits an image that lacks a blob. */
 static bool has_all_blobs(struct job *job, const char *name)
 {
 	struct arena *a = &job->arena;
@@ -155,7 +156,8 @@ static bool reuse_exported_blobs(struct job *job, const char *id, struct image_o
 	struct errmsg ignored;
 
 	image_export_init(&x, &job->arena);
-	(void)engine_store_describe(job, id, &x, &own, &ignored); /* else it has no layers */
+	/* on failure, `own` has no layers */
+	(void)engine_store_describe(job, id, &x, &own, &ignored);
 	image_export_done(&x);
 	for (struct image_layer *l = o->layers; l < o->layers + o->count; l++) {
 		for (uint32_t i = 0; i < own.count && l->travels; i++) {

@@ -10,7 +10,7 @@ enum { CHUNK_FIRST = 4096, CHUNK_DOUBLED_MAX = 128 << 20 };
 
 struct append_map_chunk {
 	struct append_map_chunk *previous;
-	size_t count, used; /* of words */
+	size_t count, used; /* the size of `words`, and how many of them are used */
 	uint64_t words[];
 };
 

@@ -69,7 +69,7 @@ int release_paths_open_above(struct job *job, int top_fd, const char *path,
 		if (owner)
 			release_paths_make_folder(job, above, name, owner);
 		fd = openat(above, name, OPEN_FOLDER);
-		close(above); /* it succeeds, and so leaves errno */
+		close(above); /* succeeds, so errno is still that of openat */
 	}
 	return fd;
 }

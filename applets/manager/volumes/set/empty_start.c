@@ -11,11 +11,11 @@
 #include "applets/manager/state/group.h"
 #include "applets/manager/volumes/set/private.h"
 
-/* Why the tasks may be waiting. */
+/* The state of the volumes' home node, which tells why their tasks may be waiting. */
 enum home_trouble {
 	HOME_INTACT, /* the home has the data, but may accept no tasks or fail a constraint */
-	HOME_AWAY, /* it is down, or was removed */
-	HOME_LACKS_DATA, /* it is up, and lacks one of the volumes */
+	HOME_AWAY, /* the home node is down, or was removed */
+	HOME_LACKS_DATA, /* the home node is up, but lacks one of the volumes */
 };
 
 static enum home_trouble classify_trouble(const struct set_step *x)
@@ -38,8 +38,8 @@ static bool must_await_copy(const struct set_step *x, enum home_trouble trouble)
 
 	if (set->copy && set->copy->copied_at)
 		return true;
-	/* The first copy is yet to come. `--volumes leave` alone gives such data up only when it is
-	 * gone. */
+	/* The first copy is not complete yet. Unless labels limit the wait, the tasks wait for that
+	 * copy as long as the home node may still have the data. */
 	if (set->copy && set->policy.patience_ns < 0 && find_helpful_home(x, trouble))
 		return true;
 	/* The data has been copied before. So while its home node still has it, the tasks wait to
@@ -60,16 +60,17 @@ static int64_t find_end_of_patience(const struct state *s, const struct task *t,
 		settings_of_service(&state_service(s, t->service_id)->spec).volume_wait_ns;
 	const bool fits = node_query_fits(s, &t->spec, home);
 
-	/* The task does not wait. */
+	/* The task already has a node, so it is not waiting for data. */
 	if (t->status.state >= TASK_ASSIGNED)
 		return 0;
 	/* The node with the data can take the task. */
 	if (fits && node_query_is_open(home))
 		return 0;
-	/* Its service's label says how long it waits. */
+	/* The service's label swarmbox.volume.wait sets how long the task waits. */
 	if (wait_ns >= 0)
 		return time_after(t->meta.created_at, wait_ns);
-	/* The rest is the rule of `--volumes leave`, which gives up no folder of the user's. */
+	/* The service has no label for the wait, so the swarm's `--volumes leave` applies from here
+	 * on. That setting never lets a task start without a folder that the user has bound. */
 	if (persistent_has_folders(t->spec.container_spec))
 		return 0;
 	/* The node with the data can never run the task, so the task may start without it at
@@ -121,10 +122,10 @@ static bool is_allowed_by_policy(struct set_step *x)
 
 static bool may_start_empty(struct set_step *x, enum home_trouble trouble)
 {
-	/* No task needs the data. */
+	/* No task is waiting for these volumes, so there is no reason to give up their data. */
 	if (!x->set->task_count)
 		return false;
-	/* The data is on its way. */
+	/* A move, an import or an unpacking is bringing the data, so wait for it. */
 	if (x->set->operation.kind != OPERATION_NONE)
 		return false;
 	if (must_await_copy(x, trouble))

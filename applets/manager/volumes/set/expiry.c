@@ -32,7 +32,7 @@ static bool are_lost_writes_unseen(const struct set_step *x, const struct volume
 
 static bool may_end_loss(const struct set_step *x, const struct volume *v)
 {
-	/* The volume has no service. */
+	/* No service uses the volume, so the warning may end. */
 	if (v->is_released)
 		return true;
 	/* The warning of lost data lasts until a task has run without that data, however late it

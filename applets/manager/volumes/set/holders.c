@@ -31,7 +31,7 @@ struct listing {
 	struct volume_mark mark; /* the version counter of `listed`, or zeros */
 	uint64_t store; /* identifies where the engine keeps the listed volumes */
 	bool is_folder;
-	bool is_off_disk; /* the node looks at another disk than before */
+	bool is_off_disk; /* the node's report is about another disk than its last one */
 	bool is_counted_on; /* tasks may yet need the known data */
 };
 
@@ -43,7 +43,8 @@ enum listing_kind {
 	LISTING_FILE_AWAITED, /* the operator has yet to copy a single file there */
 	/* the volume has the expected version, but is empty and on another disk */
 	LISTING_OTHER_DISK,
-	LISTING_DELETED_BY_USER, /* the next task may start afresh */
+	/* the user has deleted the volume, so the next task may start empty */
+	LISTING_DELETED_BY_USER,
 	LISTING_MISSING, /* the data is gone, older or replaced: tasks must wait */
 };
 
@@ -96,13 +97,14 @@ static struct listing read_listing(const struct volume *v, const struct set_even
 	return l;
 }
 
-/* Returns true if a change of the data counts as the user's will: no service uses the volume, and
- * no fault explains the change. */
+/* Returns true if a change of the data is assumed to be intended by the user: no service uses the
+ * volume, and no failure explains the change. */
 static bool may_begin_anew(const struct listing *l)
 {
 	if (!l->volume->is_released)
 		return false;
-	/* Data that was missing before stays missing. */
+	/* If the data was already reported missing, its absence is a loss, and not the user's
+	 * doing. */
 	if (l->known.err)
 		return false;
 	return !l->is_off_disk;
@@ -114,7 +116,7 @@ static bool has_expected_mark(const struct listing *l)
 
 	if (lineage_descends(l->mark, volume_mark(v, &l->known)))
 		return true;
-	/* The node has unpacked the new content. */
+	/* The node reports the generation of the new content that it was told to unpack. */
 	if (v->arrival && l->mark.generation >= v->generation)
 		return true;
 	/* A host path without data (a tie) has no content that it could lose. */
@@ -203,7 +205,8 @@ static enum listing_kind classify_listing(const struct listing *l)
 	/* A home is chosen before its first task creates the volume. */
 	if (known->standing == HOLDER_HOME)
 		return LISTING_NOT_CREATED;
-	/* On any other node, a task that is on its way creates it, too. */
+	/* On a node that is not the home, a task that is about to start there also creates the
+	 * volume. */
 	if (!known->is_seen && pinned_writer(l->pass->state, l->volume, known->node_id))
 		return LISTING_NOT_CREATED;
 	return LISTING_ABSENT;
@@ -238,15 +241,16 @@ static bool is_superseded(const struct volume *v, uint64_t generation)
 {
 	const struct volume_holder *home = volume_home(v);
 
-	/* The operator has chosen other data than this copy. */
+	/* This is the generation of a copy that the operator has rejected in favour of other
+	 * data. */
 	if (v->displaced && generation == v->displaced->generation)
 		return true;
 	/* Generations from before a restore of the managers may have diverged, so they cannot be
 	 * compared. */
 	if (generation < v->since)
 		return false;
-	/* A home node that is away still has the current version, and its host may return as
-	 * another node. */
+	/* The home's own generation is never superseded: a home node that is away still has the
+	 * current data, and its host may return as another node. */
 	if (home && home->generation == generation)
 		return false;
 	return generation < v->generation;
@@ -270,7 +274,8 @@ static int sort_listed_data(const struct listing *l)
 	return known->standing == HOLDER_DOOMED ? HOLDER_DOOMED : HOLDER_LEFT;
 }
 
-/* Returns true if `err` says why the node could not delete this very data. */
+/* Returns true if the stored error (l->known.err) is about a failed deletion of the same data that
+ * the node now lists. */
 static bool has_failed_removal(const struct listing *l)
 {
 	if (l->is_counted_on)
@@ -436,7 +441,8 @@ static void end_holder(struct set_step *x, struct volume *v, struct volume_holde
 		members_drop_holder(x, v, h);
 		return;
 	}
-	/* The warning of a loss stays only if no task has seen that loss yet. */
+	/* If the home had a version counter, a task has run there since the loss, so the warning of
+	 * that loss ends. */
 	if (h->generation)
 		v->loss = nullptr;
 	drop_home(x, v);
@@ -477,7 +483,7 @@ static bool is_heir_of(const struct state *s, const struct volume *v,
 	/* `heir` must be a node of the swarm, and have listed data that is not classified yet. */
 	if (!is || !heir->is_seen || heir->standing != HOLDER_UNSORTED)
 		return false;
-	/* The disk was set back. */
+	/* Fewer steps in the same generation mean that the disk was reverted to an older state. */
 	if (heir->generation == old->generation && heir->step < old->step)
 		return false;
 	const bool has_same_name = slice_is(slice_of(old->host), holder_hostname(s, heir));
@@ -490,7 +496,8 @@ static bool is_heir_of(const struct state *s, const struct volume *v,
 	/* Only the home's disk has the present generation, on whichever host it is now. */
 	if (old->standing == HOLDER_HOME && heir->generation && heir->generation == v->generation)
 		return true;
-	/* Other data must have the same version counter, on the same host. */
+	/* Data of a node other than the home is recognised only by the same version counter on the
+	 * same host. */
 	if (heir->generation != old->generation)
 		return false;
 	if (!old->host || !has_same_name)
@@ -542,7 +549,8 @@ static bool is_worth_remembering(const struct set_step *x, const struct volume *
 		return true;
 	if (h->standing == HOLDER_DOOMED)
 		return false;
-	/* Its host may join again, and its old data must then not be mistaken for unknown data. */
+	/* Remember a removed node's old data. Its host may join again, and that data must then not
+	 * be mistaken for unknown data. */
 	if (h->standing == HOLDER_LEFT)
 		return has_present_holder(s, v) || v->loss;
 	if (has_present_holder(s, v))
@@ -568,7 +576,8 @@ static bool take_removal_report(struct set_step *x, const struct volume *v, stru
 		h->err = arena_str(x->arena, slice_of(r->err));
 		return false;
 	}
-	/* If the node lists the volume, its next list shows the deletion instead. */
+	/* For a volume that the node's lists include, wait until its next list shows the
+	 * deletion. */
 	return volume_name_is_anonymous(v->name) || !h->is_seen;
 }
 
@@ -624,11 +633,11 @@ static bool is_displaced_copy_settled(const struct state *s, const struct volume
 /* ---- a home that is given up ---- */
 
 enum home_kind {
-	HOME_WANTED, /* it may have data, or it does no harm */
+	HOME_WANTED, /* the home stays: it may have data, or it does no harm */
 	HOME_OF_DELETED_CHECKOUT, /* the folder is gone, and its project uses another */
 	/* In the following kinds, the home has never had the volume. */
 	HOME_GUESSED_WRONGLY, /* the scheduler has chosen a host that lacks the folder */
-	HOME_BLOCKING_MOVE, /* a move fails, because it finds nothing to copy */
+	HOME_BLOCKING_MOVE, /* a move of the volume fails, because this home has nothing to copy */
 	HOME_ONLY_PROMISED, /* a sidecar group has chosen it for a service that never started */
 	HOME_HIDING_DATA, /* tasks would start empty there, although other hosts have data */
 };
@@ -639,7 +648,8 @@ static bool is_deleted_checkout(const struct set_step *x, const struct volume *v
 {
 	if (!vanished_is_holder(volume_home(v)))
 		return false;
-	/* A copy would end with the home, and may be all that is left of the folder. */
+	/* Keep the home if the folder has a copy. Dropping the home would also drop the copy, which
+	 * may be all that is left of the folder. */
 	if (x->set->copy || v->former)
 		return false;
 	if (x->set->operation.kind != OPERATION_NONE)
@@ -657,7 +667,7 @@ static bool is_home_void(const struct set_step *x, const struct volume *v)
 	/* Only a node that answers can tell what it lacks. */
 	if (!n || n->status.state != NODE_READY)
 		return false;
-	/* After a restore of the managers, it must have sent its list again. */
+	/* After a restore of the managers, the home node must have listed its volumes again. */
 	if (n->counted_era != x->event->era)
 		return false;
 	/* All other nodes must have reported, too, and their copies must have been evaluated. */
@@ -666,7 +676,7 @@ static bool is_home_void(const struct set_step *x, const struct volume *v)
 	/* The node has listed the volume, has stored a version counter for it, or has lost it. */
 	if (home->is_seen || home->generation || home->err)
 		return false;
-	/* Content is on its way there. */
+	/* An import or an unpacking is bringing content to the home. */
 	if (v->arrival || v->import)
 		return false;
 	/* A copy shows that there has been data, which a service still wants. */
@@ -674,7 +684,8 @@ static bool is_home_void(const struct set_step *x, const struct volume *v)
 
 	if (has_copy && !v->is_released)
 		return false;
-	/* The node's list may lag behind its tasks. */
+	/* The node's list may be outdated: a task that is pinned there may have created the volume
+	 * since. */
 	return !pinned_writer(x->state, v, n->meta.id);
 }
 
@@ -729,8 +740,8 @@ static enum home_kind classify_home(const struct set_step *x, const struct volum
 		return HOME_OF_DELETED_CHECKOUT;
 	if (!is_home_void(x, v))
 		return HOME_WANTED;
-	/* Nodes list folders and anonymous volumes only when asked, so only a task or a move shows
-	 * that the guess was wrong. */
+	/* Nodes list folders and anonymous volumes only when asked. So only a task or a move can
+	 * show that the scheduler has chosen a host that lacks the data. */
 	if (persistent_path(v->name) || volume_name_is_anonymous(v->name))
 		return folder_origin_is_mistaken(x->event->pass, v, cannot_move) ?
 			       HOME_GUESSED_WRONGLY :
@@ -743,10 +754,11 @@ static enum home_kind classify_home(const struct set_step *x, const struct volum
 		return HOME_ONLY_PROMISED;
 	if (!has_data_of_replicas(v))
 		return HOME_WANTED;
-	/* A task may have written there since the node's last list. */
+	/* Keep a home on which a task has started: it may have written there since the node's last
+	 * list. */
 	if (has_started_on_home(x->state, v))
 		return HOME_WANTED;
-	/* The operator or a label has decided that the tasks begin empty. */
+	/* The operator or a label has already accepted that the tasks start without their data. */
 	if (v->loss)
 		return HOME_WANTED;
 	return HOME_HIDING_DATA;

@@ -34,17 +34,18 @@ static struct strings list_name(struct set_step *x, const struct volume *v)
  * newest data. */
 static bool may_copy(const struct volume_set *set)
 {
-	/* A volume is no longer copied with the others, and a new copy would replace its last
-	 * one. */
+	/* One of the volumes in the present copy has left this set. A new copy would lack that
+	 * volume, and so destroy its last copy. */
 	if (set->count != set->names.count)
 		return false;
 	for (uint32_t i = 0; i < set->count; i++) {
 		const struct volume *v = set->members[i];
 
-		/* The home lacks the content, for now or for good. */
+		/* The home node lacks the content: it is still being unpacked, or is missing. */
 		if (v->arrival || volume_is_missing(volume_home(v)))
 			return false;
-		/* A copy that a node has found may be newer than the home's data. */
+		/* After a restore of the managers, a node has reported a copy that may be newer
+		 * than the home's data. Do not overwrite it. */
 		if (v->finds.count)
 			return false;
 		/* All volumes of a copy must have the same version counter (generation). */
@@ -62,10 +63,11 @@ static bool must_send(const struct set_step *x, const struct volume_copy *copy, 
 	const struct volume *first = x->set->members[0];
 	const bool is_restored = first->era && first->era != x->event->era;
 
-	/* Nothing has been written since the last copy. */
+	/* The copy is final: nothing has been written since, so no further copy is needed. */
 	if (copy->is_final)
 		return false;
-	/* A task is about to start, or has just ended. */
+	/* Without a running task, send only a final copy. A task is about to start, or has just
+	 * ended. */
 	if (!has_runner && !how->is_final)
 		return false;
 	/* No service asks for copies. */
@@ -120,7 +122,8 @@ static uint64_t find_interval_ms(const struct set_step *x, const struct task *ru
 		usual_ms = (uint64_t)(settings_of_service(&service->spec).copy_every_ns / MS_NS);
 	for (uint32_t i = 0; i < set->count; i++) {
 		if (set->members[i]->copy_wanted_at && usual_ms > MOVE_EVERY_MS)
-			return MOVE_EVERY_MS; /* a node follows a new interval at once */
+			/* a copy was requested; the node adopts the shorter interval at once */
+			return MOVE_EVERY_MS;
 	}
 	return usual_ms;
 }
@@ -223,8 +226,9 @@ static bool must_come_after(const struct set_step *x, const struct volume *v,
 {
 	if (arrivals_is_unpacked(other))
 		return false;
-	/* Check a host path (tie) that must have files first. Otherwise a failover that lacks them
-	 * would unpack the other volumes again at each attempt. */
+	/* A host path that tasks only need to exist (a tie) goes first if it must contain files.
+	 * Otherwise a failover to a node that lacks these files would unpack the other volumes
+	 * again at each attempt. */
 	if (!persistent_is_tie(v->name) && ties_plan_arrival(x, other) == TIE_NEEDS_FILES)
 		return true;
 	/* Unpack an outer folder first, because it replaces all that lies within it. */
@@ -287,7 +291,8 @@ static void order_unpacking(struct set_step *x, const struct volume *v)
 static bool is_needed(const struct set_step *x, const struct volume *v,
 		      const struct volume_holder *h)
 {
-	/* If the unpacking of new content fails, the volume returns to old data. */
+	/* While new content is unpacked, all data is needed: if the unpacking fails, the volume
+	 * returns to its old data. */
 	if (v->arrival)
 		return true;
 	if (h->standing == HOLDER_LEFT)
@@ -317,8 +322,9 @@ static void order_keeping(struct set_step *x, const struct volume *v, const stru
 	struct transfer *keep = add_order(
 		x, h->node_id, (struct transfer){ TRANSFER_KEEP, .volumes = list_name(x, v) });
 
-	/* Send the expected version counter only for data that is needed. It makes the node compare
-	 * its data with the present content, which old data lacks. */
+	/* Send the expected version counter only for data that is needed. The counter makes the
+	 * node check that it has the volume's current content, and old data would fail that
+	 * check. */
 	if (!is_needed(x, v, h))
 		return;
 	struct volume_mark mark = volume_mark(v, h);

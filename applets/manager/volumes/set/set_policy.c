@@ -48,11 +48,12 @@ static bool may_stopped_services_copy(const struct volume_set *set, const struct
 {
 	if (!set->task_count)
 		return true;
-	/* A service that runs has an interval of its own. */
+	/* A running service sets a copy interval, which takes precedence. */
 	if (p->every_ns)
 		return false;
-	/* Beside a running service without copies, stopped services only continue an existing copy:
-	 * a new copy would enable a failover. */
+	/* The running services want no copies. Then a stopped service's interval only keeps an
+	 * existing copy up to date. A new copy would let the running services fail over, which they
+	 * have not asked for. */
 	return is_copied(set);
 }
 

@@ -86,8 +86,9 @@ static void resume_after_restore(struct set_step *x)
 static void unite_members(struct set_step *x)
 {
 	struct volume_set *set = x->set;
-	/* Restored managers must first hear from all nodes: a new generation would hide newer data
-	 * that a node has yet to report. Without a task, they need not take that risk at all. */
+	/* After a restore, the managers begin a new generation only once all nodes have reported,
+	 * because it would hide newer data on a node that has not. While no task needs the volumes,
+	 * they begin none. */
 	const bool may_resume = set->task_count && !x->event->awaited;
 
 	switch (classify_unity(x)) {

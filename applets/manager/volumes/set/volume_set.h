@@ -84,7 +84,7 @@ enum operation_kind { OPERATION_NONE, OPERATION_MOVE, OPERATION_IMPORT, OPERATIO
 struct set_operation {
 	enum operation_kind kind;
 	union {
-		struct volume_move move; /* MOVE */
+		struct volume_move move; /* for OPERATION_MOVE */
 		const char *move_to; /* UNPACK: the set then moves to this node; or nullptr */
 	};
 };
@@ -93,7 +93,9 @@ struct set_operation {
 enum set_copying {
 	COPYING_BY_LABELS,
 	COPYING_NEVER, /* the project's copy omits all members */
-	COPYING_LATER, /* it omits some members, which have joined the others for a move */
+	/* the project's copy omits some members, which are in this set only for a move; so the set
+	 * is not copied for now */
+	COPYING_LATER,
 };
 
 struct volume_set {
@@ -144,7 +146,7 @@ enum set_event_kind {
 	SET_KEEP, /* gives up the data of all other nodes */
 	SET_END_WARNINGS,
 	SET_REMOVE, /* deletes the node's data; without a node, the volume */
-	SET_RECOVER, /* all hosts are gone; the node's id stands for the former home */
+	SET_RECOVER, /* all hosts are lost; the event's node id stands for the former home */
 	SET_INHERIT, /* after SET_RECOVER, makes the node the home without an import */
 	/* an import has replaced a folder that contains the node's data of this volume, and so has
 	 * replaced that data, too */
@@ -172,7 +174,8 @@ struct set_event {
 	 * why the scheduler cannot use this volume's node. Both may be nullptr. */
 	const struct set_result *beside;
 	const char *unfit;
-	int64_t notice_ns; /* SET_FORESEE: how long the managers take to find the home down */
+	/* SET_FORESEE: how long the managers need to notice that the home node is down */
+	int64_t notice_ns;
 	/* What only the leader knows. Commands need none of it. */
 	uint64_t era; /* the period between restores of the managers; see struct node */
 	const struct node *awaited; /* a node that may hold data unknown to the state, or nullptr */
@@ -201,7 +204,8 @@ struct set_outlook {
 
 /* What becomes of volumes whose home node is lost. */
 struct lost_home {
-	const char *delay; /* why no failover begins, as in "has 2m to return"; or nullptr */
+	/* why no failover begins yet, such as "has 2m to return" about the lost node; or nullptr */
+	const char *delay;
 	bool fails_over; /* the next check begins the failover */
 };
 
@@ -219,7 +223,7 @@ struct set_result {
 		/* SET_WAIT: the data that the task needs, or nullptr if any node will do */
 		*target;
 	struct set_outlook outlook;
-	struct lost_home lost; /* SET_WAIT */
+	struct lost_home lost; /* SET_WAIT: what becomes of the volumes if their home is lost */
 	int64_t wake_ns; /* SET_CHECK: when to check again, or 0 to wait for a change */
 	const char *fault; /* an assertion has failed; `refusal` and `wait` have this text, too */
 };

@@ -212,7 +212,7 @@ struct part_input {
 	struct loaded_data *data;
 	const struct part_pair *pair, *end; /* the range of pairs that are still to send */
 	bool is_in_pair;
-	const char *top; /* for archive_reader_pack */
+	const char *top; /* replaces the part's path in the tar entries (archive_reader_pack) */
 	struct buf piece;
 	size_t given_bytes; /* bytes of `piece` that have been sent */
 };

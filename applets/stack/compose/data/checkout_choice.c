@@ -44,7 +44,7 @@ static bool has_nothing_to_lose(struct bind_walk *w, const struct bound_folder *
 	/* The recorded path is a tie: tasks need it, but keep no data there. */
 	if (persistent_is_tie(old->name))
 		return is_gone || has_files;
-	/* The user has removed the folder after `down`. */
+	/* The recorded folder is gone and unused: the user has removed it after `down`. */
 	if (is_gone && !bind_walk_is_lost(old->volume) && !old->volume->users.count)
 		return true;
 	/* Otherwise, only a single file that came from a release may be replaced by a new one. */
@@ -86,7 +86,8 @@ static enum folder_choice choose_without_option(struct bind_walk *w, const struc
 		return CHOICE_MOVED;
 	if (r->is_one_off)
 		return CHOICE_RECORDED;
-	/* Containers may have written to a new folder at the moved folder's old path. */
+	/* The recorded path has files. If the folder has also been moved here, containers may have
+	 * written to a new folder at the old path, so the user must choose. */
 	if (there == PATH_FILLED)
 		return has_moved ? CHOICE_UNCLEAR : CHOICE_RECORDED;
 	/* No task starts on a folder whose data is lost, and an empty folder may always have been
@@ -104,14 +105,15 @@ static enum folder_choice choose_folder(struct bind_walk *w, const struct bound_
 
 	if (!old->volume || !persistent_path(f->name))
 		return CHOICE_UNRECORDED;
-	/* A path that tasks have only read so far has no data to follow. */
+	/* Tasks have only read the recorded path so far, and now write to it. It has no data, so
+	 * this checkout's folder is used. */
 	if (persistent_is_tie(old->name) && !persistent_is_tie(f->name))
 		return CHOICE_UNRECORDED;
 	if (old->is_here && strcmp(bind_walk_resolve(w, persistent_path(old->name)),
 				   bind_walk_resolve(w, persistent_path(f->name))) == 0)
 		return CHOICE_SAME;
-	/* A path has only one home, so this host's folder cannot replace the same path
-	 * elsewhere. */
+	/* --folders=checkout applies only if the two paths differ. The swarm tracks each path on
+	 * one host only, so this host's folder cannot replace the same path on another host. */
 	if (option->value == FOLDERS_CHECKOUT && strcmp(old->name, f->name) != 0)
 		return CHOICE_ASKED;
 	/* The command cannot look at another host's folder. */
@@ -119,7 +121,8 @@ static enum folder_choice choose_folder(struct bind_walk *w, const struct bound_
 		return CHOICE_RECORDED;
 	if (has_nothing_to_lose(w, f, old))
 		return CHOICE_NO_LOSS;
-	/* An earlier bind of this folder has already found that it has moved. */
+	/* While handling an earlier bind, this command has already found that the recorded folder
+	 * has moved. */
 	if (strings_have(&w->release->moved, old->name))
 		return CHOICE_NO_LOSS;
 	return option->given ? CHOICE_RECORDED : choose_without_option(w, f, old);
@@ -221,7 +224,8 @@ int checkout_choice_find(struct bind_walk *w, const struct bound_folder *f,
 		note_moved_folder(w, f, &old);
 		break;
 	case CHOICE_SAME:
-		/* This only makes the command fail if its container cannot see the path. */
+		/* The result is unused. The call makes the command fail if it runs in a container
+		 * that cannot see the path. */
 		(void)bind_walk_look(w, persistent_path(old.name));
 		*v = old.volume;
 		break;

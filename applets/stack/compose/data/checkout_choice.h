@@ -17,7 +17,8 @@
 struct bound_folder {
 	const char *local; /* the folder's path according to the compose file */
 	const char *path; /* `local`, possibly with its links resolved */
-	const char *name; /* name of its volume: `path`, or PROJECT:PATH for a tie */
+	/* name of its volume: `path`, or PROJECT:PATH if tasks keep no data there */
+	const char *name;
 	const char *key; /* its key in the project's record, or "" if it is not recorded */
 };
 

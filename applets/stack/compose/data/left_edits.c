@@ -140,8 +140,8 @@ static const char *search_left_volume(struct left_search *x, const struct volume
 	if (p->edge->look(p->cli->arena, x->top, 1, &e, nullptr) < 0)
 		return nullptr;
 	if (e.kind != TAR_FOLDER) {
-		/* The file is no edit if it still has the time at which the node confirmed that the
-		 * swarm has exactly this content. */
+		/* The file has not been edited if its mtime is still `replaceable_at`, its time
+		 * when the node confirmed that the swarm has exactly this content. */
 		if (own->replaceable_at && e.mtime_s == own->replaceable_at / SECOND_NS)
 			return nullptr;
 		return has_changed(x, x->top, &inode) && !is_released_file(x, "") ? "" : nullptr;
@@ -165,7 +165,8 @@ static const char *describe_left_edit(const struct release_plan *r, const char *
 				 .since_ns = find_left_time(r, v), .delivered = delivered };
 	uint64_t kept_ns = 0;
 
-	/* Each host has its own files at a path outside the project that containers only read. */
+	/* Skip a path outside the project that containers only read: each host has its own files
+	 * there, so a change is not a lost edit. */
 	if (!x.since_ns || (!x.path && persistent_is_tie(v->stored.name)))
 		return nullptr;
 	if (slice_to_u64(slice_of(labels_get(&r->stored.edits_kept, key)), INT64_MAX, &kept_ns) ==

@@ -30,7 +30,8 @@ static bool would_start_empty(const struct release_plan *r, const struct bind_ro
 		return !is_recorded && (root->is_new || root->is_file);
 	if (root->is_file || root->is_new)
 		return root->is_absent;
-	/* The swarm knows the volume, but no deploy has used it: an earlier send has failed. */
+	/* Otherwise the swarm knows the volume. It still starts empty if no deploy has used it and
+	 * it has no files, which happens after an earlier send has failed. */
 	const struct volume_answer *v = project_volume_find(r->project, root->volume);
 	const struct holder_answer *home = volume_answer_home(v);
 
@@ -125,8 +126,9 @@ int untracked_content_choose(struct release_plan *r, struct errmsg *msg)
 
 /* ---- sending ---- */
 
-/* Owners are kept, because a local container may have given its files to a user of its image. But
- * the checkout's owner means nothing on a node, and is replaced by the service's user. */
+/* A file keeps its owner, because a local container may have given it to a user of its image. Only
+ * the checkout's owner is replaced, by the service's user, because that id means nothing on a
+ * node. */
 void untracked_content_set_owner(const struct release_plan *r, const struct bind_root *root,
 				 struct tar_entry *e)
 {
@@ -144,7 +146,7 @@ void untracked_content_set_owner(const struct release_plan *r, const struct bind
 		e->uid = (uint32_t)user.uid;
 		e->gid = (uint32_t)user.gid;
 		break;
-	/* a name's id is unknown here, so everyone gets the owner's rights */
+	/* the id of a named user is unknown here, so everyone gets the owner's rights */
 	case SERVICE_USER_NAME:
 		e->mode |= (e->mode & 0700) >> 3 | (e->mode & 0700) >> 6;
 		break;

@@ -41,7 +41,8 @@ struct order_entry {
 	int has_told_wait; /* the user was told that a task waits for its data or a node */
 	uint64_t looked_ms; /* when the request was sent, or its nodes were last looked at */
 	uint64_t sent_ms; /* when the request was sent */
-	bool is_unconfirmed; /* its stop has not reached a node */
+	/* the command has given up waiting, because a node has not confirmed the stop */
+	bool is_unconfirmed;
 	uint32_t met; /* number of its dependencies whose condition is met */
 	struct strings running; /* ids of the tasks that a start has found running */
 };
@@ -179,8 +180,8 @@ static bool has_failed_as_dependency(const struct condition *c, int must_complet
 		return !must_complete;
 	if (c->is == SLOT_RESTARTING)
 		return condition_has_failed(c);
-	/* the replica has no current task; its last one may be of an earlier release with the same
-	 * spec */
+	/* The replica has no current task. Its last task may belong to an earlier release with the
+	 * same spec, so it counts as failed only if it stays stopped in place. */
 	if (c->is == SLOT_VACANT)
 		return in_place_is_at_rest(c->task);
 	return c->is != SLOT_PREPARED && project_is_resting(c->task);
@@ -563,7 +564,8 @@ static const struct node *find_hopeless_node(struct order_look *look, const stru
 	return cli->now_ms(cli) >= e->sent_ms + NODE_RETURN_MS ? find_absent_node(look, t) : NULL;
 }
 
-/* Ends the stop of a service whose last task t is on an absent node. Returns 1 or an error. */
+/* Gives up waiting for a service to stop, because its last task t is on a node that does not
+ * answer. Returns 1 if the service is removed next, else an error. */
 static int give_up_stop(const struct dependency_order *order, struct order_entry *e,
 			struct order_look *look, const struct task *t, struct errmsg *msg)
 {
@@ -893,7 +895,8 @@ int dependency_order_finish(struct dependency_order *order, struct errmsg *msg)
 	for (uint32_t i = 0; i < order->failures.count; i++) {
 		if (result > 0 && i + 1 == order->failures.count)
 			return errmsg_set(msg, ERR_IO, "%s", order->failures.items[i]);
-		(void)cli_fail(loop.cli, "%s", order->failures.items[i]); /* an error follows */
+		/* a final error is returned below */
+		(void)cli_fail(loop.cli, "%s", order->failures.items[i]);
 	}
 	if (result == 0)
 		return errmsg_set(msg, ERR_UNAVAILABLE,

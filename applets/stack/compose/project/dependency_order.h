@@ -20,7 +20,7 @@ struct dependency_order {
 	struct option_number timeout; /* seconds until a container is killed */
 	uint64_t limit_ms; /* time limit of dependency_order_finish, or 0 for none */
 	int is_silent; /* prints no progress */
-	int is_final; /* does not wait for tasks that have no container yet */
+	int is_final; /* a stop does not wait for tasks that have no container yet */
 	/* the services are removed next, so an unreachable node is no error */
 	bool precedes_removal;
 	int is_temporary; /* a reboot cancels the stop, because the command will not finish then */

@@ -12,9 +12,9 @@ struct state_request {
 	struct strings renewed; /* ids of the secrets and configs that a start or restart renews */
 };
 
-/* Sends the action for the services with the ids in `rest`, in as few requests as the managers
- * take. Returns 0, or the error of cli_call with msg; earlier requests have then had their
- * effect. */
+/* Sends the action for the services with the ids in `rest`, in as few requests as the managers'
+ * size limit allows. Returns 0, or the error of cli_call with msg. After an error, the earlier
+ * requests stay in effect. */
 [[nodiscard]] int state_request_send(const struct state_request *w, struct strings rest,
 				     struct errmsg *msg);
 #endif

@@ -258,7 +258,8 @@ static void announce_conclusion(const struct up *u)
 	home_choice_announce(&u->project, &u->host);
 }
 
-/* The tasks for the final report are requested last, so that they are not older than those that the
+/* Announces the reads that follow a detached `up`, so that they are sent together (cli/prefetch.h).
+ * The tasks for the final report are requested last, so that they are not older than those that the
  * progress display has shown. */
 void up_announce_wait(const struct up *u)
 {

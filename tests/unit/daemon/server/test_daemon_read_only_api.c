@@ -1,4 +1,5 @@
-/* Spellings of requests at the read-only socket. tests/lab/walk_routes.py tries all routes. */
+/* Tests how the read-only socket treats different spellings of one request.
+ * tests/lab/walk_routes.py tries all routes. */
 #include "applets/daemon/server/read_only_api.h"
 #include "base/arena.h"
 #include "unit.h"

@@ -146,7 +146,7 @@ static const char *run_flood(const struct flood_kind *kind, bool is_reading, siz
 			add_flood_frames(&kind->round[i], round);
 		err = feed_flood_frames(piece);
 		if (is_reading)
-			(void)read_flood_answers(); /* any number is fine */
+			(void)read_flood_answers(); /* the byte count is checked only at the end */
 	}
 	return err == ERR_LIMIT && read_flood_answers() < UNREAD_MAX ? "" : kind->name;
 }
@@ -297,7 +297,8 @@ static uint32_t sum_flood_windows(uint32_t stream)
 	return sum;
 }
 
-/* lb counts one ordinary window for each request that it holds. */
+/* lb budgets only one ordinary flow-control window for each waiting request, so the window must not
+ * widen before the body is read. */
 TEST(an_upload_gets_a_wide_window_only_once_its_owner_reads_the_body)
 {
 	static const char zeros[16 << 10];

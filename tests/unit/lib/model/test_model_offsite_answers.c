@@ -15,7 +15,8 @@ static const struct json *parse_answer(const char *text)
 
 	for (char *c = copy; *c; c++)
 		*c = *c == '\'' ? '"' : *c;
-	(void)json_parse(&arena, slice_of(copy), &root, nullptr); /* or a check fails */
+	/* on failure, the test's checks fail */
+	(void)json_parse(&arena, slice_of(copy), &root, nullptr);
 	return root;
 }
 

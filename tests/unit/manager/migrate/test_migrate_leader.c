@@ -235,7 +235,7 @@ TEST(under_a_hold_an_old_swarm_stays_as_it_is_until_the_named_step)
 	CHECK_INT(one.status, 200);
 	send_request("POST", "/configs/create", "{\"Name\":\"new\",\"Data\":\"eA==\"}");
 	CHECK(one.status == 503 && strstr(buf_str(&one.answer), step));
-	send_request("GET", "/swarm/unlockkey", ""); /* it would write to the audit log */
+	send_request("GET", "/swarm/unlockkey", ""); /* this read would write to the audit log */
 	CHECK(one.status == 503 && strstr(buf_str(&one.answer), step));
 	send_request("POST", update, "{\"Dispatcher\":{\"HeartbeatPeriod\":9000000000}}");
 	CHECK(one.status == 503 && strstr(buf_str(&one.answer), step));

@@ -60,7 +60,7 @@ TEST(an_image_that_ends_with_the_engines_error_is_not_saved)
 	}
 	close(ends[1]);
 	answer_after_blanks(listener, 2, "{}"); /* the image exists */
-	answer_after_blanks(listener, 2, "{}"); /* the engine's store */
+	answer_after_blanks(listener, 2, "{}"); /* answers the question for the engine's store */
 	answer_after_blanks(listener, 16, "{\"Size\":4096}");
 	answer_after_blanks(listener, 4096, "{\"error\":\"input/output error\"}\r\n");
 	close(listener);

@@ -424,7 +424,7 @@ static void write_and_copy(void)
 	if (now.way->write == by_nothing || now.moment == EXPECTED)
 		REQUIRE(now.freezes == (now.moment != BETWEEN_JOBS));
 	if (now.way->write == by_new_mode && now.moment == BEFORE_FREEZE && !is_on_tmpfs("."))
-		REQUIRE(now.freezes == 2); /* so the first freeze has not looked there */
+		REQUIRE(now.freezes == 2); /* the first freeze missed the change */
 }
 
 static pid_t fork_case(const char *parent, int number, void (*run)(void))
