@@ -113,7 +113,8 @@ static int wait_for_daemon(struct cli *cli)
 		if (daemon && kill((pid_t)daemon, 0) < 0)
 			return cli_fail(cli, "the daemon has ended: see its log");
 		is_known = is_known || read_daemon_places(cli, (pid_t)daemon, c);
-		/* Until the service has taken over, the answer would be another daemon's. */
+		/* While a daemon that was started outside the service still runs, it would answer
+		 * in place of the service's daemon, so keep waiting. */
 		if (daemon && detached_find(cli->arena, c->run_dir).pid)
 			continue;
 		if (daemon_client_is_served(c->api_path) &&

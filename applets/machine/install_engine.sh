@@ -33,7 +33,8 @@ get() {
 		die "cannot get $1"
 }
 
-# Installs buildx by that command. A system without the package keeps the classic builder.
+# Installs buildx by the package manager's command in the arguments. A system without the package
+# keeps the classic builder.
 buildx() { (pkg "$@") 2>/dev/null || say 'This system offers no buildx.'; }
 
 # Installs or upgrades the distribution's engine; the RHEL family has none. Debian 13 has the client

@@ -96,7 +96,7 @@ void clocks_run(struct step *s)
 	const bool is_due = is_news || now.at_ms >= last->at_ms + REPEAT_MS;
 
 	if (is_news)
-		m->lead->pass_due = 1; /* for logins_follow_clock */
+		m->lead->pass_due = 1; /* so that logins_follow_clock runs */
 	if (is_due)
 		*last = now;
 	for (uint32_t i = 0; i < m->members.up_count; i++) {
@@ -104,7 +104,7 @@ void clocks_run(struct step *s)
 
 		if (p->level >= LEVEL_OLDEST && (is_due || !p->knows_our_clock)) {
 			send_reading(s, p->id, now.clock);
-			idle_copies_tell_all(s, p); /* it may have restarted, or lagged */
+			idle_copies_tell_all(s, p); /* that manager may have missed confirmations */
 			p->knows_our_clock = true;
 		}
 	}

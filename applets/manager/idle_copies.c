@@ -120,8 +120,8 @@ static bool is_known_copy(const struct step *s, const char *from, const struct s
 	       slice_is(slice_of(is_answer ? from : in->node_id), volume_home(v)->node_id);
 }
 
-/* Returns c with the time at which the volume's copy was known to be current, according to the
- * node's message. */
+/* Returns a copy of c with confirmed_at and age_ms: when the volume's copy was last known to be
+ * current, according to the node's message `in`. */
 static struct idle_copy date_copy(const struct step *s, const struct session_round *in,
 				  const struct idle_copy *c)
 {
@@ -136,7 +136,7 @@ static struct idle_copy date_copy(const struct step *s, const struct session_rou
 	return dated;
 }
 
-/* Returns false if the node has no session. */
+/* Sends the message to the node `to`. Returns false if that node has no session. */
 static bool pass_on(struct step *s, const char *to, struct session_round *message)
 {
 	const struct recipient *r = to ? assignments_find(&s->m->lead->assignments, to) : nullptr;
@@ -167,7 +167,7 @@ void idle_copies_report(struct step *s, const char *from, const struct session_r
 	case ROUND_QUESTION:
 		out.asked_at = s->ev->wall_ns;
 		if (!out.copies.count || !pass_on(s, in->node_id, &out))
-			(void)pass_on(s, from, /* so that the asking node need not time out */
+			(void)pass_on(s, from, /* an empty answer, so the asker need not time out */
 				      &(struct session_round){ ROUND_ANSWER, in->id,
 							       .node_id = in->node_id });
 		break;

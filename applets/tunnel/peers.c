@@ -19,7 +19,7 @@ enum {
 
 /* A record of tunnel_save_endpoints. */
 struct saved_endpoint {
-	uint8_t address[4]; /* in the tunnel */
+	uint8_t address[4]; /* the peer's address in the tunnel */
 	uint8_t port[2];
 	struct ip listed, at;
 };
@@ -143,8 +143,8 @@ static void set_peer(struct tunnel *t, const struct netmap_node *node, struct ip
 		tell_kernel_peer(t, p, p->endpoint.address, 0);
 	if (t->tell || (!is_key_new && !is_moved))
 		return;
-	/* The node has a new key, or has moved. Its sessions may continue,
-	 * but the next packet begins a new one. */
+	/* The peer has a new key or a new address. Its existing sessions may continue, but the next
+	 * packet begins a new session. */
 	if (is_key_new) {
 		p->is_key_new = 1;
 		end_handshake(p);
@@ -305,7 +305,7 @@ static void restore_endpoint(struct tunnel *t, const struct saved_endpoint *save
 		return;
 	p->is_met = 1;
 	if (!ip_equal(p->listed, saved->listed))
-		return; /* the node has moved since */
+		return; /* the peer's address has changed, so the saved endpoint is stale */
 	p->endpoint.address = saved->at;
 	p->endpoint.port = (uint16_t)bytes_get(saved->port, sizeof(saved->port));
 }

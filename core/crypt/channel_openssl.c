@@ -26,17 +26,18 @@ enum {
 	SIGNATURE_ECDSA = 3,
 	HASH_SHA256 = 4,
 	HASH_SHA512 = 6,
-	HASH_INTRINSIC = 8, /* RFC 8446, 4.2.3: with 4 to 6, RSA-PSS */
+	/* RFC 8446, 4.2.3: with a signature byte of 4 to 6, this means RSA-PSS */
+	HASH_INTRINSIC = 8,
 	ARM64_HAS_AES = 1 << 3,
 };
 
-/* The cipher suites of TLS 1.2 and 1.3. */
-#define OLD_AES	   "ECDHE+AES128+AESGCM:ECDHE+AESGCM" /* version_has_openssl looks for it */
+/* The cipher suites of TLS 1.2 and 1.3. version_has_openssl searches binaries for OLD_AES. */
+#define OLD_AES	   "ECDHE+AES128+AESGCM:ECDHE+AESGCM"
 #define OLD_CHACHA "ECDHE+CHACHA20"
 #define NEW_AES	   "TLS_AES_128_GCM_SHA256:TLS_AES_256_GCM_SHA384"
 #define NEW_CHACHA "TLS_CHACHA20_POLY1305_SHA256"
 
-/* What a client keeps. */
+/* The state of a connection in which we are the TLS client. */
 struct called {
 	struct web_config config; /* without our certificate and key */
 	char host[CHANNEL_HOST_MAX + 1];
@@ -47,12 +48,12 @@ struct served {
 	SSL *ssl;
 	struct site_config config;
 	struct called *called; /* the client's state, or NULL for a server */
-	struct slice in; /* during a call: the records to read, and where to write */
+	struct slice in; /* during a call: the records to read; `out` gets the records to send */
 	struct buf *out;
 	size_t greeted; /* bytes received during the handshake */
 	/* bytes received, and bytes to send, while channel_sign is pending */
 	struct buf early, flight;
-	int may_sign; /* the certificate is set */
+	int may_sign; /* the RSA certificate is set, so the paused handshake may sign */
 	int is_signed;
 };
 
@@ -78,14 +79,15 @@ enum {
 };
 
 struct openssl_block {
-	size_t size; /* after the head */
+	size_t size; /* the bytes that follow this header */
 	struct openssl_block *next;
 };
 
 static _Thread_local struct openssl_block *spare_blocks[SIZES];
 static _Thread_local size_t spare_bytes;
 
-/* Rounds *size up, and returns the list for it, or NULL. */
+/* Rounds *size up to a size class, and returns the list of spare blocks of that class. Returns NULL
+ * for a size above LARGE_MAX. */
 static struct openssl_block **find_spare_list(size_t *size)
 {
 	if (*size > LARGE_MAX)
@@ -197,7 +199,8 @@ static void free_converted(void *data)
 	mem_free(c);
 }
 
-/* Leaves out an issuer that OpenSSL cannot read. */
+/* Converts a certificate, its issuers and its key to OpenSSL's types. Leaves out an issuer that
+ * OpenSSL cannot read. */
 static struct converted *convert_identity(const struct web_identity *from)
 {
 	const unsigned char *der = (const unsigned char *)from->key_der.data;
@@ -229,7 +232,8 @@ static const struct converted *convert_certificate(struct site_cert *cert)
 	return attached->data;
 }
 
-/* In TLS 1.2 the cipher suite names the kind of key. */
+/* Returns true if the client offers a cipher suite for this kind of key. In TLS 1.2, the suite
+ * determines the kind of key. */
 static bool has_suite_for(SSL *ssl, int kind)
 {
 	const STACK_OF(SSL_CIPHER) *suites = SSL_get_client_ciphers(ssl);
@@ -291,7 +295,8 @@ static int choose_served_certificate(SSL *ssl, void *unused)
 	return s->may_sign ? -1 : 1;
 }
 
-/* Unlike the choice of a certificate, this also runs for a resumed session. */
+/* Refuses a client below TLS 1.3 if the requested server name requires 1.3. The check is in this
+ * callback because OpenSSL skips the certificate callback for a resumed session. */
 static int check_served_version(SSL *ssl, int *alert, void *unused)
 {
 	const struct site_config *c = &((struct served *)BIO_get_data(SSL_get_rbio(ssl)))->config;
@@ -350,7 +355,8 @@ static bool is_trusted_client(struct served *s, struct slice sent)
 	return true;
 }
 
-/* Replaces OpenSSL's check, so that both binaries trust the same certificates. */
+/* Replaces OpenSSL's check of the peer's certificates, so that the builds with OpenSSL and with
+ * BearSSL trust the same certificates. */
 static int check_sent_chain(X509_STORE_CTX *store, void *unused)
 {
 	SSL *ssl = X509_STORE_CTX_get_ex_data(store, SSL_get_ex_data_X509_STORE_CTX_idx());
@@ -381,7 +387,8 @@ static int check_sent_chain(X509_STORE_CTX *store, void *unused)
 
 /* ---- a connection ---- */
 
-/* With TLS 1.3, a server refuses our certificate only after our part of the handshake. */
+/* Explains why a handshake in which we are the client has failed. With TLS 1.3, a server refuses
+ * our certificate only after our part of the handshake. */
 static void explain_called_error(struct served *s)
 {
 	const int alert = ERR_GET_REASON(ERR_peek_error()) - SSL_AD_REASON_OFFSET;
@@ -396,7 +403,7 @@ static void explain_called_error(struct served *s)
 	channel_fail(&s->channel, why.text);
 }
 
-/* Sets the phase after a call of OpenSSL with that result. */
+/* Sets the channel's phase from `result`, which an OpenSSL call has just returned. */
 static void judge_served(struct served *s, int result)
 {
 	int error = SSL_get_error(s->ssl, result);
@@ -485,7 +492,8 @@ static int encrypt_with_openssl(struct tls_channel *c, struct slice text, int is
 	return 0;
 }
 
-/* After an error, the next call of OpenSSL fails, too. */
+/* Runs the handshake's step that signs. An error is ignored here, because the next call of OpenSSL
+ * then fails, too. */
 static void sign_with_openssl(struct tls_channel *c)
 {
 	struct served *s = (struct served *)c;

@@ -15,8 +15,8 @@
 
 enum { STREAMS = 3 };
 
-/* one_by_one: before Linux 5.9, close each descriptor separately, which is slow with a high
- * limit. */
+/* Closes the descriptors from first to last. Linux before 5.9 lacks close_range; with one_by_one,
+ * each is then closed separately, which is slow with a high limit. */
 static void close_files(unsigned first, unsigned last, bool one_by_one)
 {
 	struct rlimit limit = { 0 };
@@ -42,7 +42,8 @@ static void close_all_but(int a, int b, bool one_by_one)
 	close_files(first, ~0U, one_by_one);
 }
 
-/* The kernel sends no signal if the parent has already ended. */
+/* Makes the kernel send death_signal when the parent ends. The kernel sends none if the parent has
+ * already ended, so in that case this exits at once. */
 static void end_with_parent(pid_t parent, int death_signal)
 {
 	if (!death_signal)
@@ -52,7 +53,8 @@ static void end_with_parent(pid_t parent, int death_signal)
 		_exit(SPAWN_FAILED);
 }
 
-/* Returns a descriptor for the same file that no stream will replace, or -1. */
+/* Returns fd, or a duplicate above 2 if fd is a standard stream that set_streams would overwrite.
+ * Returns -1 on failure. */
 static int lift_descriptor(int fd)
 {
 	return fd >= STREAMS ? fd : fcntl(fd, F_DUPFD_CLOEXEC, STREAMS);
@@ -78,8 +80,8 @@ static int set_streams(const int *streams)
 	return 0;
 }
 
-/* Returns only after a failure, with its errno. mask: the program's signal mask unless p names a
- * loop; NULL: the present one. */
+/* Sets the process up as p says, and executes the program. Returns only after a failure, with its
+ * errno. `mask` is the program's signal mask unless p->loop is set; NULL keeps the present mask. */
 static int become_program(const struct spawn_program *p, pid_t parent, int kept,
 			  const sigset_t *mask)
 {
@@ -92,7 +94,7 @@ static int become_program(const struct spawn_program *p, pid_t parent, int kept,
 	if (p->root && (chroot(p->root) < 0 || chdir("/") < 0))
 		return errno;
 	if (p->closes_others)
-		/* not one by one, because the parent is waiting */
+		/* Where close_range is missing, do not close one by one: the parent is waiting. */
 		close_all_but(kept, kept, false);
 	if (p->ignored_signal)
 		signal(p->ignored_signal, SIG_IGN);
@@ -121,7 +123,8 @@ int spawn_replace(const struct spawn_program *p, struct errmsg *msg)
 	return refuse_program(p, ERR_IO, become_program(p, getppid(), -1, NULL), msg);
 }
 
-/* Begins with all signals blocked. report: gets the errno of a failure; or -1. */
+/* Runs in the child of vfork, and begins with all signals blocked. `report` is a descriptor that
+ * gets the errno of a failure, or -1. */
 static _Noreturn void run_spawned_child(const struct spawn_program *p, pid_t parent, int report,
 					const sigset_t *mask)
 {

@@ -32,8 +32,8 @@ struct container {
 	uint64_t serial, owners[3], owner_pids[3], restarts, is_in_doubt; /* see shares.c */
 	struct attachment networks[CONTAINER_NETWORKS];
 	int network_count;
-	char volumes[CONTAINER_VOLUMES][2 * TEXT]; /* names */
-	char targets[CONTAINER_VOLUMES][TEXT]; /* where they are mounted */
+	char volumes[CONTAINER_VOLUMES][2 * TEXT]; /* the name of each volume */
+	char targets[CONTAINER_VOLUMES][TEXT]; /* the mount point of each volume */
 	int is_read_only[CONTAINER_VOLUMES];
 	int volume_count;
 	uint64_t grace_us; /* the grace period of a stop request without a timeout */
@@ -46,9 +46,9 @@ struct container {
 	/* its worker has been set to stop it if the managers become unreachable (fencing) */
 	int was_fenced;
 	char listens[TEXT]; /* its variable LISTEN, see container_steps.h */
-	bool runs_check; /* the last command is its health check */
-	uint64_t check_began_us; /* when that command was started */
-	int runs_cat; /* the last command that a user ran in it */
+	bool runs_check; /* the last exec in the container is its health check */
+	uint64_t check_began_us; /* when the last health check was started */
+	int runs_cat; /* the last exec in the container is `cat` */
 	struct program *program; /* compose/programs.h; NULL in a run without files */
 };
 #endif

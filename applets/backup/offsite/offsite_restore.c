@@ -67,7 +67,7 @@ static int ask_for_restore(struct cli *cli, const char *method, const char *quer
 	return 0;
 }
 
-/* texts may be NULL. */
+/* Returns *texts, or an empty list if texts is NULL. */
 static struct strings texts_or_none(const struct strings *texts)
 {
 	return texts ? *texts : (struct strings){};

@@ -58,7 +58,7 @@ int saved_states_choose(const struct saved_states_query *q, uint32_t *index, str
 			owners++;
 			owner_index = i;
 		}
-		/* a time that --list shows */
+		/* --at gives exactly this state's time, as --list shows it */
 		if (all[i].run_at / SECOND_NS == q->at_ns / SECOND_NS) {
 			exact++;
 			exact_index = i;

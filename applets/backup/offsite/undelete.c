@@ -174,7 +174,7 @@ static void add_service(struct undelete *x, const struct list *networks, struct 
 		if (has_changed_owner(x, &n->spec, &s->spec))
 			shared_network_mark(a, &s->spec, t->target, SHARED_NETWORK_JOINED);
 	}
-	s->spec.networks.count = 0; /* the task's template has them, too */
+	s->spec.networks.count = 0; /* drop this duplicate of the task template's networks */
 	add_request(x, "service", s->spec.name,
 		    cli_path(a, "/services/create?after=%s&started=%s&registryAuth=%s",
 			     join_names(a, &s->start_after), join_names(a, &s->start_only),

@@ -139,7 +139,7 @@ static bool unwrap_feed(struct proxied_request *p, struct slice *in)
 		return false;
 	if (!p->has_head) {
 		http_body_init(&p->body, http_request_body(&head), head.content_length);
-		(void)slice_cut(&head.target, '?'); /* leaves the query */
+		(void)slice_cut(&head.target, '?'); /* head.target is now only the query */
 		p->is_raw = http_query_bool(head.target, "raw");
 	}
 	p->has_head = true;
@@ -335,7 +335,8 @@ int engine_proxy_open(struct engine_proxy *all, const struct engine_route *to, i
 	snprintf(p->exec.node_id, sizeof(p->exec.node_id), "%s", to->node_id);
 	snprintf(target, sizeof(target), "/nodes/%s/engine?raw=1", p->exec.node_id);
 	buf_init(&marked, ERRMSG_MAX);
-	/* always fills `marked`, because this target opens a stream */
+	/* The result can be ignored: asker_mark always fills `marked` for a target that opens a
+	 * stream, as this one does. */
 	(void)asker_mark(all->port, client, slice_of(target), &marked);
 	post_to_manager(p, &p->request, buf_str(&marked), SLICE(""));
 	buf_done(&marked);

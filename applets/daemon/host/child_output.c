@@ -14,7 +14,7 @@ int child_output_end(int fd, struct buf *out)
 	char piece[8192];
 	ssize_t n = 1;
 
-	(void)lseek(fd, 0, SEEK_SET); /* a pipe has no offset */
+	(void)lseek(fd, 0, SEEK_SET); /* fails harmlessly for a pipe */
 	while (n > 0 && !out->failed) {
 		n = read(fd, piece, sizeof(piece));
 		buf_add(out, piece, n > 0 ? (size_t)n : 0);

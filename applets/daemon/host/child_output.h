@@ -5,8 +5,8 @@
 
 /* Returns a file in memory for the child's output, or -1. Unlike a pipe, it never fills up. */
 [[nodiscard]] int child_output_open(void);
-/* Appends all that the child has written to that file, or to a pipe that does not block, and closes
- * the descriptor. ERR_LIMIT: out is full. ERR_IO: the descriptor gives an error instead of its end.
+/* Appends all that the child has written to fd, and closes fd. fd is from child_output_open, or a
+ * pipe that does not block. ERR_LIMIT: out is full. ERR_IO: reading has failed before the end.
  */
 [[nodiscard]] int child_output_end(int fd, struct buf *out);
 #endif

@@ -22,7 +22,8 @@ enum {
 	AT_QUESTION = AT_PORTS + sizeof(struct udphdr),
 	QUESTION_FRAME_BYTES = AT_QUESTION + sizeof(CHECK_QUESTION) - 1,
 	SYN_FRAME_BYTES = AT_PORTS + sizeof(struct tcphdr),
-	SEEN_ANSWER = 1, /* the filter cuts a frame to one of these lengths */
+	/* the filter reports what it saw by cutting the frame to this length or the next */
+	SEEN_ANSWER = 1,
 	SEEN_FRAME = 2,
 };
 

@@ -18,7 +18,7 @@ static void name_engine_settings(const char *run_dir, char path[HELPER_PATH_MAX]
 	(void)snprintf(path, HELPER_PATH_MAX, "%s/netmap.json" HELPER_ENGINE_DNS, run_dir);
 }
 
-/* What else the engine's settings say. */
+/* The engine's settings other than those for DNS. */
 struct engine_habits {
 	int limits_logs;
 	/* the IP families for which the engine writes no firewall rules
@@ -32,7 +32,7 @@ static void name_spared_file(const char *run_dir, char path[HELPER_PATH_MAX])
 	(void)snprintf(path, HELPER_PATH_MAX, "%s/engine-spares", run_dir);
 }
 
-/* The file is empty unless the engine forwards IPv6 clients. */
+/* Writes the path of the file that is empty unless the engine forwards IPv6 clients. */
 static void name_forwards_file(const char *run_dir, char path[HELPER_PATH_MAX])
 {
 	(void)snprintf(path, HELPER_PATH_MAX, "%s/engine-forwards-ipv6", run_dir);
@@ -217,7 +217,7 @@ struct event_firewall dns_settings_firewall(const char *run_dir)
 					.forwards_ipv6 = forwards_ipv6 };
 }
 
-/* Initialises both buffers. */
+/* Reads the engine's and the host's DNS settings. Initialises both buffers. */
 static void read_resolver_files(const char *run_dir, struct buf *engine, struct buf *host)
 {
 	char path[HELPER_PATH_MAX];

@@ -59,7 +59,8 @@ bool resolv_conf_engine_limits_logs(struct slice arguments, struct slice config)
 	return has_limit;
 }
 
-/* flag: "--NAME", for the key NAME. dockerd reads a flag's value as Go does. */
+/* Returns the value of a boolean setting of dockerd. `flag` is "--NAME", and NAME is its key in
+ * daemon.json (root). dockerd reads a flag's value as Go does. */
 static bool is_switched_on(struct slice arguments, const struct json *root, const char *flag,
 			   bool by_default)
 {
@@ -93,7 +94,8 @@ unsigned resolv_conf_engine_spares(struct slice arguments, struct slice config)
 
 bool resolv_conf_engine_forwards_ipv6(struct slice arguments, struct slice config, int api_version)
 {
-	enum { API_IP6TABLES = 146 }; /* of Docker 27, which made that setting the default */
+	/* the API of Docker 27, the first with ip6tables on by default */
+	enum { API_IP6TABLES = 146 };
 	const struct json *root = NULL;
 	struct arena a;
 
@@ -106,7 +108,9 @@ bool resolv_conf_engine_forwards_ipv6(struct slice arguments, struct slice confi
 	return is_on;
 }
 
-/* Returns what follows the prefix in the last such value of the flag, or else the file's text. */
+/* Returns one of dockerd's settings. Of the values of `flag` that begin with `prefix`, the last one
+ * wins, and is returned without the prefix. Without such a value, returns in_file, the setting in
+ * daemon.json. */
 static struct slice find_engine_setting(struct slice arguments, const char *flag,
 					const char *prefix, const struct json *in_file)
 {
@@ -180,7 +184,7 @@ void resolv_conf_of_engine(struct slice arguments, struct slice config, struct b
 	arena_done(&a);
 }
 
-/* What one text says. Each word has a blank before it. */
+/* The settings of one resolv.conf. Each word has a blank before it. */
 struct resolver_settings {
 	struct buf servers, search, options;
 };

@@ -24,11 +24,13 @@ void resolv_conf_engine_bindings(struct slice arguments, struct slice config, st
 /* Returns the path of the daemon.json that a dockerd with these arguments reads. */
 struct slice resolv_conf_engine_path(struct slice arguments);
 /*
- * Appends a container's file. As in Docker, the servers, the search list and the options each come
- * from the first of the three texts that has them; the search list "." is an empty list; and
- * "ndots:0" is added unless the options have their own number.
+ * Appends a container's resolv.conf, merged from the task's, the engine's and the host's. As in
+ * Docker, the servers, the search list and the options each come from the first of the three texts
+ * that has them. The search list "." is an empty list, and "ndots:0" is added unless the options
+ * set ndots.
  */
 void resolv_conf_merge(struct slice task, struct slice engine, struct slice host, struct buf *out);
-/* Appends the options of the first text that has some, each after a blank. */
+/* Appends the resolver options of `engine`, or those of `host` if the engine sets no options. Each
+ * option follows a blank. */
 void resolv_conf_options(struct slice engine, struct slice host, struct buf *out);
 #endif

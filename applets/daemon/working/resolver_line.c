@@ -10,7 +10,7 @@
 
 enum {
 	RESOLVER_BYTES_MAX = 16 << 10,
-	GATEWAYS_MAX = 2, /* programs ask three servers, and one must be an original one */
+	GATEWAYS_MAX = 2, /* resolvers use three servers, and one must remain the engine's choice */
 };
 
 /* Writes the changed file. Returns an error's text, or NULL. */

@@ -24,7 +24,7 @@ static int make_tree_entry(struct arena *a, const char *folder, const char *path
 	}
 	if (mkdir(path, 0700) < 0)
 		return -1;
-	(void)selinux_share(path); /* the files report a failure */
+	(void)selinux_share(path); /* a failure is logged when the task's files are labelled */
 	if (chmod(path, e->mode) < 0)
 		return -1;
 	return chown(path, owners_map(owners, OWNERS_TO_HOST, OWNERS_USER, e->uid),
@@ -57,5 +57,5 @@ void task_tree_remove(const char *folder)
 	char path[FILE_PATH_MAX];
 
 	if (snprintf(path, sizeof(path), "%s/" PROJECTED_TREE, folder) < (int)sizeof(path))
-		(void)dir_remove(path); /* most tasks have none */
+		(void)dir_remove(path); /* most tasks have no tree */
 }

@@ -237,8 +237,9 @@ static struct site_cert *choose_certificate(void *context, const struct site_hel
 					clock_wall_ns() / SECOND_NS);
 }
 
-/* If the name also has a route that allows TLS 1.2, the handshake succeeds, and only requests for
- * the other routes are refused. */
+/* Returns true if the handshake for this server name must use TLS 1.3. If the name also has a route
+ * that allows TLS 1.2, the handshake succeeds, and only requests for the other routes are
+ * refused. */
 static bool needs_tls13(void *context, struct slice name)
 {
 	const struct lb_client *c = context;

@@ -1,4 +1,4 @@
-/* absent_logs.h - prints tasks' logs, and fails if a node with such logs is not ready. Pure. */
+/* absent_logs.h - prints tasks' logs, and fails if one of the tasks' nodes is not ready. Pure. */
 #ifndef SB_APPLETS_CLI_ABSENT_LOGS_H
 #define SB_APPLETS_CLI_ABSENT_LOGS_H
 #include "applets/lib/cli/log_reader.h"

@@ -7,7 +7,7 @@ enum { MACHINE_DIGITS_AT = 2 * 18 }; /* the offset of e_machine (elf(5)) in an e
 static const struct processor {
 	const char *name, *uname, *platform;
 	const char *machine; /* the bytes of e_machine */
-	const char *also; /* another architecture that its kernel may run */
+	const char *also; /* another architecture that a host with this processor may run, or "" */
 } processors[] = {
 	{ "amd64", "x86_64", "linux/amd64", "3e00", "386" },
 	{ "386", "i686", "linux/386", "0300", "" },

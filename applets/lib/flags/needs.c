@@ -112,7 +112,8 @@ static bool is_host_itself(const struct finding *f, struct slice host)
 		is_projects_gateway(f, address));
 }
 
-/* Returns the next "HOST[:PORT]" or other word of a URL or a list of options. */
+/* Cuts the next word off *rest, which is a URL or a list of options, and returns it. A word may be
+ * "HOST[:PORT]"; *host receives its host. */
 static struct slice cut_address(struct slice *rest, struct slice *host)
 {
 	struct slice word = { rest->data, 0 };

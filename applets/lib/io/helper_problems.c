@@ -15,7 +15,8 @@ static int problems_fd = -1;
 
 static void name_problems_file(const char *netmap, const char *applet, char path[HELPER_PATH_MAX])
 {
-	(void)snprintf(path, HELPER_PATH_MAX, "%s.%s.problems", netmap, applet); /* it fits */
+	/* the buffer is large enough */
+	(void)snprintf(path, HELPER_PATH_MAX, "%s.%s.problems", netmap, applet);
 }
 
 static bool store_own_problems(uint64_t changes_before)
@@ -26,7 +27,7 @@ static bool store_own_problems(uint64_t changes_before)
 		return false;
 	buf_init(&lines, PROBLEMS_TEXT_MAX);
 	problems_write(&own_problems, &lines);
-	if (problems_fd >= 0) /* after a failure, the next change tries again */
+	if (problems_fd >= 0) /* if the write fails, the next change rewrites the list */
 		(void)!pwrite(problems_fd, buf_str(&lines), lines.len + 1, LIST_AT_BYTE);
 	buf_done(&lines);
 	return true;

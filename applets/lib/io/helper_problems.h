@@ -12,7 +12,8 @@
 /* Creates a new, empty file, so that the previous helper process cannot write to it.
  * helper_take_over calls this function. */
 void helper_problems_open(const char *netmap, const char *applet);
-/* As problems_set and problems_clear. Return true if the list has changed. */
+/* These work like problems_set and problems_clear, on this helper's problems. They return true if
+ * the list has changed. */
 bool helper_problem_set(enum problem_kind kind, const char *subject, const char *detail);
 bool helper_problem_clear(enum problem_kind kind, const char *subject);
 /* Starts a heartbeat: every few seconds, a write to the file shows that the loop still runs.

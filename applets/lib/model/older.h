@@ -10,7 +10,7 @@
 
 struct node;
 
-/* The status message of such a node. */
+/* The status message of a node whose binary is below LEVEL_OLDEST. */
 #define OLDER_NODE_MESSAGE "its swarmbox is too old: install the managers' version there"
 
 /* Returns true if the node's last report came from a binary below LEVEL_OLDEST. The node may have

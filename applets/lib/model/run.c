@@ -83,7 +83,7 @@ int run_parse_device(struct slice value, struct run_device *out)
 		d.target = slice_skip(d.source, n + 1);
 		d.source.len = n;
 	}
-	for (size_t i = 0; i < d.source.len; i++) { /* an empty part, or a third path */
+	for (size_t i = 0; i < d.source.len; i++) { /* refuse an empty part, or a third path */
 		if (d.source.data[i] == ':' &&
 		    (i + 1 == d.source.len || d.source.data[i + 1] == '/'))
 			return ERR_INVALID;
@@ -351,7 +351,7 @@ struct strings run_get(struct arena *a, const struct labels *labels, enum run_id
 	const char *text = run_is_used(labels) ? labels_get(labels, run_label_of(a, id)) : NULL;
 	struct strings all = { NULL, 0 };
 
-	if (text) /* after an error, the list stays empty */
+	if (text) /* an invalid label leaves the list empty */
 		(void)read_run_label(a, id, text, &all, NULL);
 	return all;
 }
@@ -370,7 +370,8 @@ struct labels run_set(struct arena *a, const struct labels *labels, enum run_id 
 	buf_init(&list, LIST_BYTES_MAX);
 	json_begin(&w, &list);
 	json_write_strings(&w, values->items, values->count);
-	text = arena_str(a, buf_slice(&list)); /* the API refuses a list that is cut short */
+	/* if the buffer overflows, the API refuses the text */
+	text = arena_str(a, buf_slice(&list));
 	buf_done(&list);
 	return labels_with(a, labels, run_label_of(a, id), text);
 }

@@ -151,7 +151,8 @@ struct run_ports {
 };
 [[nodiscard]] int run_parse_ports(struct slice value, struct run_ports *out);
 
-/* Splits a value of a kind from RUN_AS_PAIR to RUN_AS_WEIGHT. Returns what follows run_key. */
+/* Returns the part of the value after its key (run_key) and the separator, such as a tmpfs'
+ * options. Only for the kinds from RUN_AS_PAIR to RUN_AS_WEIGHT. */
 struct slice run_detail(enum run_id id, const char *value);
 /* Returns the file that a security option names as seccomp's profile, or the empty slice. Clients
  * replace it with the file's content. */

@@ -10,7 +10,8 @@
 #define OUR_COMMENT  "swarmbox"
 #define SERVICE_MARK "service: "
 
-/* Returns what follows the text in the line, up to the character; data NULL: the text is absent. */
+/* Returns what follows `text` in the line, up to the character `end`. If the line lacks `text`, the
+ * result's data is NULL. */
 static struct slice find_value_after(struct slice line, const char *text, char end)
 {
 	const char *at = line.len ? memmem(line.data, line.len, text, strlen(text)) : NULL;
@@ -28,7 +29,8 @@ static bool line_has(struct slice line, const char *text)
 	return find_value_after(line, text, ' ').data != NULL;
 }
 
-/* range: "80", or "80-90" with that separator. */
+/* Returns true if the port is in `range`, which is "80", or "80-90" with `separator` between the
+ * numbers. */
 static bool is_in_port_range(struct slice range, char separator, uint16_t port)
 {
 	uint64_t first, last;

@@ -37,7 +37,8 @@ void redaction_init(struct redaction *redaction, const struct state *s,
 
 			if (stack)
 				map_set(names, slice_of(stack), NULL);
-			/* A network or secret without a stack is visible to all stacks. */
+			/* A network or secret without a stack is visible to all stacks, so its name
+			 * is not collected. */
 			if (stack || kinds[i] == OBJECT_SERVICE)
 				map_set(names, slice_of(scope_name_of(kinds[i], state_entry(e))),
 					NULL);

@@ -19,6 +19,6 @@ const char *scope_name_of(enum object_kind kind, const void *object);
 bool scope_allows(const struct strings *stacks, const char *stack);
 /* Applies scope_allows to the call's author. Returns 0, or -1 after replying with an error. */
 [[nodiscard]] int scope_check(struct call *c, const char *stack);
-/* Returns a copy of the stacks, in a. */
+/* Returns a copy of the list of stack names, allocated in `a`. */
 struct strings scope_copy(struct arena *a, const struct strings *stacks);
 #endif

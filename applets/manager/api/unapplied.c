@@ -172,7 +172,8 @@ static void warn_of_names(struct call *c, const struct container_spec *s)
 	}
 }
 
-/* Older or other engines silently ignore these options. */
+/* Warns about the `docker run` options (model/run.h) that older or other engines silently
+ * ignore. */
 static void warn_of_run_options(struct call *c, const struct labels *labels)
 {
 	struct arena *a = c->turn->arena;

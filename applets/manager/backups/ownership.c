@@ -56,7 +56,8 @@ static bool is_accepted_backup(const struct repository *r, const struct restic_o
 	const struct offsite_plan *plan = r->plan;
 	const bool is_of_own_run = o->run_at <= r->checked_at || o->run_at == plan->run_at;
 
-	/* The name alone proves nothing: a swarm that was copied with its disks has it, too. */
+	/* The writer's name alone does not make the backup ours: a swarm that was copied with its
+	 * disks has the same name. So the time of the backup run must fit, too. */
 	if (has_own_name(plan, o) && is_of_own_run)
 		return true;
 	return is_listed_run(r, o) || backup_origin_is_accepted(&plan->accepted, o);

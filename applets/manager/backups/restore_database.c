@@ -86,7 +86,7 @@ static enum database_way classify_database(const struct restore_query *q,
 	 * logins. */
 	if (!*why && *q->as && dumps_can_load(db))
 		*why = "another stack keeps its own users and passwords";
-	/* Else the volumes come first. */
+	/* Otherwise prefer the volumes to the dump, if they can be used. */
 	if (!*why)
 		return DATABASE_FROM_VOLUMES;
 	/* With --force, a stack's own restore can go on without the dump. */

@@ -26,9 +26,11 @@ struct restore_planner {
 	const char *unloadable; /* a service in `unloaded` that needs its dump, or NULL */
 	struct strings notes, named, shared, risks; /* as in struct restore_plan */
 	const struct offsite_run *run; /* as in struct restore_plan */
-	struct restore_sharers sharing; /* only for a stack */
+	/* finds who else uses the restored data; set only when a stack is restored */
+	struct restore_sharers sharing;
 	const struct offsite_run
-		*undeleted; /* the run whose services the client creates, or NULL */
+		/* the backup run from which the client recreates a removed stack, or NULL */
+		*undeleted;
 };
 
 /* A volume, folder or dump, with its snapshot. */

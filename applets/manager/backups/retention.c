@@ -275,7 +275,7 @@ static void keep_states(const struct repository *r, struct list pinned, bool *st
 
 /* ---- the other repositories' snapshots ---- */
 
-/* Returns the first snapshot after n of a dump that replaces that volume, or NULL. */
+/* Returns the first snapshot after `snapshot` of a dump that replaces the volume, or NULL. */
 static const struct offsite_snapshot *find_replacing_dump(const struct repository *r,
 							  const struct offsite_snapshot *snapshot,
 							  const char *volume)
@@ -301,7 +301,7 @@ static const struct offsite_snapshot *find_replacing_dump(const struct repositor
 	return nullptr;
 }
 
-/* Returns the first snapshot after n of a volume that has replaced the given one, or NULL. */
+/* Returns the first snapshot of a later volume that has replaced `volume`, or NULL. */
 static const struct offsite_snapshot *find_replacing_volume(const struct repository *r,
 							    const struct offsite_snapshot *snapshot,
 							    const char *volume)

@@ -7,9 +7,9 @@
 #define SB_APPLETS_MANAGER_HEALTH_DEGRADED_H
 #include "applets/manager/state/state.h"
 
-/* Updates the shortage of replicas of the services that a change concerns. `all` is keyed by
- * service id; free it with its values. absent_ns points to the time since which the changed task's
- * node has been silent, or is NULL. */
+/* Records whether the services that a change concerns now lack replicas, and since when. `all` is
+ * keyed by service id; free it with its values. absent_ns points to the time since which the
+ * changed task's node has been silent, or is NULL. */
 void degraded_note(struct map *all, const struct state *state, const struct change *change,
 		   const int64_t *absent_ns);
 /* Starts again from the state of a snapshot. A service that lacks replicas there is treated as

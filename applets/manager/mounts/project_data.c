@@ -26,7 +26,7 @@ struct use {
 	const struct service *service;
 	const char *source;
 	int is_placed;
-	bool is_idle; /* the service does not mount it, and only stands for the project */
+	bool is_idle; /* no service mounts the volume; `service` only stands for the project */
 };
 
 /* ---- one project ---- */
@@ -192,8 +192,8 @@ static void add_project(struct pass *pass, struct project_data *data, const char
 		data->move = record->move;
 }
 
-/* Returns a struct use for each mount of that project and of the projects that share data with
- * it. */
+/* Returns a struct use for each mount of the project `name`, and of the projects that share data
+ * with it. */
 static struct list gather_projects(struct pass *pass, struct project_data *data, const char *name)
 {
 	struct list uses = { 0 };
@@ -272,7 +272,8 @@ struct list project_data_list_idle(struct pass *pass, const struct project_data 
 	return all;
 }
 
-/* Returns true if the project's move has taken v along, or has failed to. */
+/* Returns true if v is part of the project's move: v is moving or arriving with it, or has failed
+ * since the move began. */
 static bool is_in_move(const struct project_move *move, const struct volume *v)
 {
 	if (v->move)

@@ -133,10 +133,10 @@ const struct affinity_need *neighbours_reason(const struct project_service *r,
 
 /* ---- whose home counts ---- */
 
-/* When services of several projects must share a host, one project's home node wins. Rates how
- * strongly r's project claims that. Other projects follow a service with the engine's socket, so
- * the oldest such service must follow none of them. `chosen` is a service whose project's home
- * counts as firm, or NULL. */
+/* When services of several projects must share a host, one project's home node wins. This rates the
+ * claim of r's project; the highest rating wins. A service that mounts the engine's socket rates
+ * highest, the oldest first, because other projects follow such a service and it must not follow
+ * them. `chosen` is a service whose project's home counts as firm, or NULL. */
 static int64_t rate_claim(struct pass *pass, const struct project_service *r,
 			  const struct project_service *chosen)
 {
@@ -392,14 +392,15 @@ struct lending {
 	struct pass *pass;
 	const struct project_service *borrower;
 	const struct list *before;
-	const char *node_id; /* the node from which the task may gain volumes, or NULL */
+	/* the task may be pinned to other services' volumes on this node; or NULL */
+	const char *node_id;
 	struct list *volumes;
 	int has_node; /* the task is assigned */
 };
 
-/* Returns true if the task may become pinned to another service's volume on that node. The data of
- * a removed node may still arrive elsewhere, where a service that is pinned to its host, or will be
- * once it runs, could not follow it. */
+/* Returns true if the task may become pinned to another service's volume on node_id. If that node
+ * was removed, this holds only for a service that is pinned to its host, or will be once it runs:
+ * the data may still arrive elsewhere, where such a service could not follow it. */
 static bool may_borrow_at(const struct lending *x, const char *node_id)
 {
 	if (!state_node(x->pass->state, node_id))

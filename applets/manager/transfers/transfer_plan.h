@@ -11,9 +11,10 @@
 #include "applets/manager/transfers/image_needs.h"
 
 struct transfer_plan {
-	struct map nodes; /* read: node id -> struct list of struct transfer_message */
-	int is_due; /* call transfers_run */
-	/* set by the caller: the period between restores of the managers (struct node) */
+	struct map nodes; /* the result: node id -> struct list of struct transfer_message */
+	int is_due; /* the plan is outdated: call transfers_run */
+	/* set by the caller: a number that changes when the managers are restored (see struct
+	 * node) */
 	uint64_t era;
 	const struct pushed *pushed; /* set by the caller; NULL if no node holds images */
 	int has_images; /* services may need images that nodes hold; set when a node reports some */
@@ -21,7 +22,7 @@ struct transfer_plan {
 	const struct state *state; /* during transfers_run */
 	int has_volumes; /* the state has volumes */
 	struct image_needs needs;
-	int has_read; /* `tasks` and `needs` cover the whole state */
+	int has_read; /* the whole state has been read once into `tasks` and `needs` */
 	struct arena arena;
 };
 

@@ -51,7 +51,8 @@ void reconcile_note(struct volume_control *c, const struct change *change, int h
 		const struct task *old = change->old;
 
 		note_task_volumes(c, change->object ? change->object : old);
-		if (old && old->group_volumes.count) /* the task may have lost some of them */
+		/* also check the volumes that the task no longer has */
+		if (old && old->group_volumes.count)
 			note_task_volumes(c, old);
 	} else if (change->kind == OBJECT_VOLUME) {
 		map_set(&c->due, slice_of(change->id), NULL);

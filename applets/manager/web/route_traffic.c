@@ -110,7 +110,7 @@ static void write_route_traffic(struct call *c, struct json_writer *w, const str
 	json_open_object(w);
 	json_printf(w, "'service':%s,'route':%s,'requests':%ju,'errors':%ju", id,
 		    e->key.data + ID_LEN + 1, sum->requests, sum->errors);
-	json_write_key(w, "rate"); /* with three decimals; 32 bits prevent an overflow */
+	json_write_key(w, "rate"); /* three decimals; the cast to 32 bits prevents an overflow */
 	json_write_nano(w, (int64_t)((uint32_t)sum->requests * UINT64_C(1000000) /
 				     SESSION_FIGURES_MS * 1000000));
 	if (responses) {

@@ -61,12 +61,12 @@ static struct writer *name_writer(struct printer *x, const struct log_task *from
 	const struct service *s;
 
 	if (!x->watch && !find_stored_by_id(x->project, from->service_id))
-		/* after an error, the line lacks the name */
+		/* if this fails, the log line lacks the service's name */
 		(void)project_read_swarm(x->project, &ignored);
 	s = find_stored_by_id(x->project, from->service_id);
 	if (known)
 		t = *known;
-	else /* after an error, the line lacks the slot */
+	else /* if this fails, the log line lacks the replica's number */
 		(void)objects_get(cli, a, cli_path(a, "/tasks/%s", from->id), &task_table, &t,
 				  NULL);
 	t.node_id = from->node_id;
@@ -184,7 +184,7 @@ static int print_watched(struct printer *x, struct log_reader *reader, const cha
 		return 0;
 	/* A task's last lines may still be on their way, so the log is read once more. */
 	x->is_repeat = 1;
-	(void)log_reader_print(reader, path, false, msg); /* the containers may be gone */
+	(void)log_reader_print(reader, path, false, msg); /* may fail: the containers may be gone */
 	return 0;
 }
 
@@ -202,7 +202,7 @@ int compose_logs_print(struct project *p, const struct list *services, const str
 		return ERR_INVALID;
 	const char *path = choose_stream(&x, services, since, &filters);
 
-	/* After an error, name_writer asks for each task. */
+	/* If this fails, name_writer requests each task separately. */
 	(void)project_tasks(p, p->cli->arena, TASKS_ALL, &x.tasks, msg);
 	const int err = watch ? print_watched(&x, &reader, path, msg) :
 				print_requested(&x, &reader, path, &filters, msg);

@@ -28,7 +28,8 @@ static uint64_t read_counter(const struct json *object, const char *key)
 {
 	uint64_t n = 0;
 
-	(void)json_to_u64(json_get(object, key), &n); /* engines and cgroups differ in their keys */
+	/* 0 if this engine or cgroup version lacks the key */
+	(void)json_to_u64(json_get(object, key), &n);
 	return n;
 }
 

@@ -370,7 +370,7 @@ static enum rollout classify_rollout(const struct following *f, const struct jso
 	return rolls_back ? ROLLOUT_RUNS : ROLLOUT_SUPERSEDED;
 }
 
-/* For a rollback, says once what it waits for. */
+/* For a rollback, prints what the rollback is waiting for, without repeating a message. */
 static void tell_of_waiting(struct following *f, struct arena *a, const struct json *r)
 {
 	const char *message = json_text(a, r, "Message");
@@ -440,7 +440,8 @@ static bool look_at_revision(struct following *f, struct arena *a, const struct 
 		return false;
 	case ROLLOUT_FAILED:
 		if (restores_files)
-			await_files(*f); /* a file that was not restored may be the cause */
+			/* report unrestored files, which may have caused the failure */
+			await_files(*f);
 		tell_of_failure(f, a, r);
 		f->status = cli_fail(f->cli, "revision %ju has failed: %s", f->number,
 				     json_text(a, r, "Message"));
@@ -482,8 +483,9 @@ static int follow_to_outcome(struct following *f)
 	return result < 0 ? cli_failed(f->cli, &msg) : f->status;
 }
 
-/* After a failed wait, it follows the revision only briefly: the leader soon finds most failures
- * itself, but keeps waiting after a timeout of the client. */
+/* If the deploy's own wait has failed (`status`), the revision is followed only for
+ * STACK_SILENT_MS. The leader soon finds most failures itself. But if the client has merely timed
+ * out, the leader keeps waiting, and no outcome may come. */
 int history_conclude(struct cli *cli, const char *stack, uint64_t revision, int status)
 {
 	struct following f = { .cli = cli, .stack = stack, .number = revision, .status = status };
@@ -517,7 +519,7 @@ static bool was_outrun(struct arena *a, const struct json *r)
 struct reviewing {
 	struct cli *cli;
 	const struct history_review *what;
-	uint64_t give_up_ms; /* until then, a failed revision may recover */
+	uint64_t give_up_ms; /* when to stop waiting for a failed revision to recover */
 	bool has_told_wait;
 	uint64_t number; /* number of the revision to review, or 0 if there is none */
 	const char *failure, *ended_route; /* NULL if there is none; in the command's arena */

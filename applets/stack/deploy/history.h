@@ -72,8 +72,8 @@ void history_warn_of_message(struct cli *cli, const char *message);
 /* Restores a revision; NULL means the last working one. The options are struct rollback_options. */
 [[nodiscard]] int history_roll_back(struct cli *cli, const char *stack, const char *revision);
 /* Waits until the revision has an outcome, and for the rollback that its failure causes. `status`
- * is the result of the deploy's own wait, or 0. If that wait has given up, this function soon does,
- * too, and the rollout continues. */
+ * is the result of the deploy's own wait for its services, or 0. If `status` is a failure, this
+ * function waits only briefly, and the rollout continues without it. */
 [[nodiscard]] int history_conclude(struct cli *cli, const char *stack, uint64_t revision,
 				   int status);
 /* Waits up to about a minute for the outcome of a revision whose services run. Fails if the

@@ -26,7 +26,8 @@ bool pre_start_steps_allows(struct slice key)
 
 int pre_start_steps_rebase(struct loader *l, struct yaml *node)
 {
-	enum { STEPS_KEY = 2, STEP_DEPTH = 4 }; /* services, its name, pre_start, the list's item */
+	/* the path is: services, NAME, pre_start, the step */
+	enum { STEPS_KEY = 2, STEP_DEPTH = 4 };
 
 	if (l->depth <= STEP_DEPTH || l->depth > YAML_DEPTH_MAX ||
 	    !slice_is(l->path[STEPS_KEY], "pre_start"))

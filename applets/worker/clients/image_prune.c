@@ -8,7 +8,8 @@
 #include "applets/lib/engine/images/image.h"
 #include "applets/lib/engine/own_tags.h"
 
-/* the prefix of Podman's builds; Podman also finds them without it */
+/* Podman adds this prefix to the names of the images that it builds, and also finds them without
+ * it. */
 #define LOCAL_PREFIX "localhost/"
 
 bool image_prune_is_informed(struct pruner *pruner)
@@ -48,7 +49,7 @@ void image_prune_begin(struct pruner *pruner)
 	prune_request_call(pruner, "GET", "/containers/json?all=1");
 }
 
-/* Podman omits the algorithm in some answers. */
+/* Returns an image's id without "sha256:", which Podman omits in some answers. */
 static struct slice digits_of_image(const struct json *id)
 {
 	const struct slice text = json_string(id);
@@ -171,7 +172,8 @@ static void choose_images(struct pruner *pruner, const struct json *images)
 	}
 }
 
-/* Only the removal of an image's last name deletes anything. */
+/* Records the engine's answer to the removal of one name. The image's size counts as reclaimed only
+ * if the answer says "Deleted", which happens for its last name. */
 static void note_image_removal(struct prune *p, const struct json *items)
 {
 	int is_deleted = 0;
@@ -200,7 +202,8 @@ static void answer_image_prune(struct pruner *pruner)
 	prune_request_answer(pruner, &writer, &text);
 }
 
-/* Without the query, the engine also deletes the nameless images below this one. */
+/* Asks the engine to remove the next chosen name. The request's query is cut off, so that the
+ * engine also deletes the image's untagged parent images. */
 static void remove_chosen_name(struct pruner *pruner)
 {
 	struct arena *a = pruner->step->arena;
@@ -227,7 +230,8 @@ void image_prune_reply(struct pruner *pruner, const struct event_engine_reply *e
 	if (p->step == PRUNE_USERS) {
 		spare_used_images(pruner, list);
 		p->step = PRUNE_LIST;
-		/* Each engine lists the digests unasked. With digests=1, Podman lists nothing. */
+		/* Do not add digests=1: every engine lists the digests without it, and Podman lists
+		 * nothing with it. */
 		prune_request_call(pruner, "GET", "/images/json?shared-size=1");
 		return;
 	}

@@ -20,7 +20,7 @@ enum {
 	WORKER_COMMANDS_MAX = QUOTA_COMMANDS_MAX, /* users' commands, with two calls each */
 	/* the commands that are archives, with one process each */
 	WORKER_ARCHIVES_MAX = QUOTA_ARCHIVES_MAX,
-	WORKER_ATTACHES_MAX = 16, /* calls for clients' containers */
+	WORKER_ATTACHES_MAX = 16, /* concurrent CALL_ATTACH calls, for clients' containers */
 	/* Measurements of tasks at once. An engine before API 1.41 takes a second for each. */
 	WORKER_MEASURES_MAX = 8,
 	PULLS_MAX = 32, /* images that are pulled at once */
@@ -60,7 +60,7 @@ struct engine_request {
 
 enum engine_state {
 	ENGINE_DOWN, /* waits until retry_ms */
-	ENGINE_VERSION, /* in these four states, one call is in progress */
+	ENGINE_VERSION, /* in this and the next three states, one call is in progress */
 	ENGINE_INFO,
 	ENGINE_NETWORKS,
 	ENGINE_CONTAINERS,
@@ -78,10 +78,11 @@ struct worker_engine {
 	int remaps_users; /* the engine runs with userns-remap */
 	int lacks_memory_limits; /* the engine accepts memory limits, but ignores them */
 	int keeps_containers; /* containers outlive the engine's process: live-restore, or Podman */
-	/* containers stop with the engine's process, as of when it was last up */
+	/* the containers stop with the engine's process, as the engine last reported */
 	int ends_containers;
 	int has_left; /* the engine has closed its connections, and is not back */
-	/* the engine's last start that may have ended the containers, in Unix ns */
+	/* when the engine last came back from a stop that may have ended the containers, in Unix
+	 * ns */
 	int64_t since_ns;
 	uint64_t retry_ms, up_ms;
 	uint64_t heard_ms; /* when the engine last sent something */
@@ -102,13 +103,15 @@ struct worker_engine {
 
 /* ---- calls.c: engine calls in progress ---- */
 
-/* Sends a request. more: the body arrives in pieces. Returns the call's id. There must be room. */
+/* Sends a request to the engine, and returns the call's id. more: the body arrives in pieces. The
+ * caller must have checked that the table of calls has room. */
 uint64_t call_start(struct worker_engine *engine, enum call_kind kind, void *owner,
 		    const struct docker_request *request, int more);
 /* Works like call_start, for CALL_TASK. The call counts against the quick or the slow limit. */
 uint64_t call_start_task(struct worker_engine *engine, void *task,
 			 const struct docker_request *request, int is_slow);
-/* Only enters a call into the table. There must be room. */
+/* Enters a call into the table without sending a request. The caller must have checked that the
+ * table has room. */
 struct engine_request *call_add(struct worker_engine *engine, enum call_kind kind, void *owner);
 void call_cancel(struct worker_engine *engine, uint64_t id);
 /* Cancels all calls for this owner, which is about to be freed. */

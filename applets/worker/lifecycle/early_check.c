@@ -24,7 +24,8 @@ enum {
 	LOOK_PAUSE_MS = 20,
 	INSPECT_PAUSE_MS = 5000, /* the minimum pause before looking for the engine's first check */
 	DEFAULT_TIMEOUT_MS = 30000, /* the engines' timeout for a check that sets none */
-	GIVE_UP_MS = 60000, /* by then, the pauses are as long as a usual interval */
+	/* when early checks stop: by then, their pauses are as long as a usual interval */
+	GIVE_UP_MS = 60000,
 };
 
 static bool has_been_healthy(const struct worker_task *t)
@@ -157,5 +158,6 @@ void early_check_reply(struct lifecycle *life, struct worker_task *t,
 		k->step = EARLY_CHECK_CREATE;
 		pause_early_check(life, k, CHECK_PAUSE_MS);
 	}
-	task_to(life->tasks, t, PHASE_INSPECT); /* an event during the call has been ignored */
+	/* inspect again: events were ignored during the call */
+	task_to(life->tasks, t, PHASE_INSPECT);
 }

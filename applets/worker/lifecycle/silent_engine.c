@@ -48,7 +48,7 @@ void silent_engine_ask_processes(struct lifecycle *life)
 	    !is_shutting_down(life))
 		return;
 	if (life->question != QUESTION_NONE)
-		return; /* the engine's next failure asks again */
+		return; /* a query is open; the engine's next failed call brings us here again */
 	life->question = QUESTION_SILENT_ENGINE;
 	buf_init(&lines, PROCESSES_TEXT_MAX);
 	for (struct map_entry *e = map_first(&life->tasks->all); e; e = map_next(e)) {
@@ -152,7 +152,7 @@ void engine_sync_processes(struct lifecycle *life, struct slice living)
 	int is_pinned = 0;
 
 	if (life->engine->state != ENGINE_DOWN)
-		return; /* the engine answers again, and knows more than the kernel */
+		return; /* the engine answers again, so the kernel's list is not needed */
 	const uint64_t silence_ms = life->step->now_ms - life->engine->silent_ms;
 	const uint32_t count = mark_living(life, living, &is_pinned);
 

@@ -8,9 +8,9 @@
 #include "applets/lib/net/fib.h"
 
 enum {
-	ROUTES_KEPT_MAX = 1024, /* a router may have a million */
-	ROUTES_TOLD_MAX = 64, /* the managers store them with the node */
-	/* also stored with the node; the oldest interfaces are reported */
+	ROUTES_KEPT_MAX = 1024, /* a limit, because a host that is a router may have a million */
+	ROUTES_TOLD_MAX = 64, /* the most routes to report: the managers store them with the node */
+	/* the most interfaces to report, the oldest first: the managers store them with the node */
 	INTERFACES_TOLD_MAX = 64,
 	/* a VPN has a route to each peer, so report one subnet for all of them */
 	TOLD_BITS_MAX = 24,
@@ -32,7 +32,7 @@ static struct fib_route route_of_entry(const struct map_entry *e)
 	return route;
 }
 
-/* RFC 1918, RFC 6598 and RFC 2544. */
+/* Returns true for a route into the private ranges of RFC 1918, RFC 6598 and RFC 2544. */
 static bool is_private_route(const struct fib_route *route)
 {
 	static const uint32_t ranges[][2] = { { 0x0a000000, 8 },
@@ -107,7 +107,8 @@ static void name_hiding_networks(const struct data_plane *d, const struct fib_ro
 	}
 }
 
-/* For IPv6, checks the host's addresses instead of its routes. */
+/* Reports each network whose IPv6 subnet contains one of the host's addresses. Unlike the check for
+ * IPv4, this looks at the host's addresses instead of its routes. */
 static void name_hidden_prefixes(const struct data_plane *d, struct problems *problems)
 {
 	char text[IP_TEXT_MAX];

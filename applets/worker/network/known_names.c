@@ -15,7 +15,8 @@ enum {
 	RECORD_NAMES_MAX = 1 << 20,
 };
 
-/* The engine refuses a link with other characters, such as a colon. */
+/* Appends a line for the name, unless it has an unusual character such as a colon: the names become
+ * the container's links, and the engine would refuse such a link. */
 static void add_known_name(struct buf *out, char kind, const char *network, const char *name)
 {
 	static const char allowed[] = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ"

@@ -12,7 +12,8 @@
 #include "applets/worker/network/data_plane.h"
 #include "applets/lib/model/task.h"
 
-enum { KNOWN_NAMES_MAX = 1024 }; /* for one network of a task: the engine stores each */
+/* the limit for one network of a task, as the engine stores each name */
+enum { KNOWN_NAMES_MAX = 1024 };
 
 /* Returns the DNS names in a service's netmap record, as a text that the caller frees
  * (mem_free). */

@@ -1,7 +1,8 @@
-/* Implements vip_source.h. A chain that translates sees only a connection's first packet, so a
- * second chain gives the later frames their MAC address. That chain must not depend on the tasks'
- * flags, which change while connections are open. Nor may it take every translated source for ours:
- * the kernel changes the port of a connection that would otherwise look like another one. */
+/* Implements vip_source.h. A NAT chain sees only a connection's first packet, so a second chain
+ * (LATER_FRAMES) gives the later frames their MAC address. The second chain must not depend on the
+ * tasks' flags, which change while connections are open. It also must not assume that this module
+ * has translated every connection with a translated source: the kernel itself changes a source port
+ * if two connections would otherwise look the same. */
 #include "applets/worker/network/vip_source.h"
 #include <linux/netfilter.h>
 #include <linux/netfilter/nf_conntrack_common.h>
@@ -14,12 +15,13 @@
 
 enum {
 	NAME_BYTES = LINK_NAME_MAX + 1,
-	NETWORK_KINDS = 2, /* made for plain VXLAN, or for the tunnel: see gateway_mac */
+	/* a network's bridge is for plain VXLAN, or for the tunnel: see gateway_mac */
+	NETWORK_KINDS = 2,
 	SOURCE_MAC_AT = 6, /* in an Ethernet header */
 	SETTING_MAX = CHAIN_NAME_MAX + NAME_BYTES,
 };
 
-/* Leads from the address of a task here to its chain. */
+/* Maps the address of a local task with NETMAP_SINGLE to the chain that translates its source. */
 static const struct nft_set singles = { "singles", 0, NFT_TYPE_ADDRESS, NFT_TYPE_VERDICT, 4, 4 };
 static const struct nft_set no_way_back = { "no_way_back", 0, NFT_TYPE_ADDRESS, 0, 4, 0 };
 /* The virtual IPs of the services that have a task here. */
@@ -130,7 +132,8 @@ static void add_task_chain(struct data_plane *d, const struct plane_network *n, 
 	nft_rule_end(&rule);
 }
 
-/* The chain is named after the task's IPv4 address in both tables. */
+/* Adds the rules that make one task connect from its virtual IP. Its chain is named after the
+ * task's IPv4 address, in the IPv6 table too. */
 static void want_single_task(struct data_plane *d, const struct plane_network *n, uint32_t task,
 			     struct ip vip, struct buf *out)
 {
@@ -147,7 +150,8 @@ static void want_single_task(struct data_plane *d, const struct plane_network *n
 	nft_remove_element(&d->rules.remove, table, &singles, key.bytes);
 	nft_flush_chain(&d->rules.remove, table, chain);
 	nft_remove_chain(&d->rules.remove, table, chain);
-	(void)snprintf(setting, sizeof(setting), "%s %d", chain, (int)family); /* it fits */
+	/* the buffer is large enough */
+	(void)snprintf(setting, sizeof(setting), "%s %d", chain, (int)family);
 	wanted_add(&d->rules, setting, out);
 }
 

@@ -20,7 +20,8 @@ static bool is_old(const struct worker_task *t)
 	return t && task_keeps_container(t) && t->phase == PHASE_DEAD;
 }
 
-/* A slow engine must not count as a silent one, so the call has no time limit. */
+/* Requests /containers/ID/`what` for the task. The call has no time limit, because a slow engine
+ * must not count as unresponsive. */
 static void ask_engine(struct old_containers *old, struct worker_tasks *tasks,
 		       const struct worker_task *t, const char *what)
 {
@@ -95,7 +96,8 @@ void old_containers_reply(struct old_containers *old, struct worker_tasks *tasks
 		note_file(old, tasks, t, "");
 	} else if (ev->status != 200) {
 		old->retry_ms = tasks->step->now_ms + RETRY_MS;
-	} else if (json_parse(a, ev->body, &answer, NULL) < 0) { /* the list is too long */
+	} else if (json_parse(a, ev->body, &answer, NULL) < 0) {
+		/* The engine's list of changed files was too long. */
 		note_file(old, tasks, t, "/");
 	} else if (old->ignored.count) {
 		note_file(old, tasks, t, own_files_find(a, answer, &old->ignored));

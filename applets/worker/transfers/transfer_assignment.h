@@ -18,8 +18,9 @@
 #include "base/id.h"
 
 enum {
-	FIRST_TRY_MS = 100, /* the other end gets its list at about the same time */
-	SECOND_COPY_MS = 1000, /* the delay lets a task fetch a second copy, or a node report one */
+	FIRST_TRY_MS = 100, /* the first job's delay, until the other node has its list, too */
+	/* the delay before a second copy: a task may fetch it first, or a node report one */
+	SECOND_COPY_MS = 1000,
 };
 
 /* What idle_rounds.c knows about a periodic copy. All fields but `id` are used only on the node
@@ -48,20 +49,25 @@ struct transfer_assignment {
 	int is_listed, is_over;
 	int is_change; /* restores, clears or removes a volume, without a task */
 	int has_marked; /* a job has sent the volumes, and so set their version counters */
-	int has_failed; /* the last report had an error, which a refusal must not overwrite */
-	uint64_t step; /* receiver_step of its next job */
-	uint64_t checked_id; /* each job with a higher id has begun after the last check or draft */
+	/* the last report had an error; a later refused connection must not replace that error */
+	int has_failed;
+	/* the version counter of the receiver's copy, for the next job's receiver_step */
+	uint64_t step;
+	/* a job with a higher id began after this assignment's last check or draft */
+	uint64_t checked_id;
 	/* the job copies a stopped container's volumes, and is cancelled if the container starts */
 	int needs_rest;
 	/* the check before the container's start has passed */
 	int is_passed;
-	int needs_files; /* no job has copied the check's current `tracked` files yet */
+	/* the release files in the check's `tracked` folders must still be updated */
+	int needs_files;
 	/* the job copies only the `tracked` files, because its task is not about to start */
 	int is_for_files;
 	/* the job skips the `tracked` files, which may have made the last job fail */
 	int skips_files;
 	int is_unpacking; /* the job unpacks a draft that the previous job has fetched */
-	int awaits_list; /* a draft is unpacked, and its report waits for a list after checked_id */
+	/* an unpacked draft is reported after the next list of volumes (checked_id) */
+	int awaits_list;
 	unsigned drafts; /* the number of drafts that the target has unpacked */
 	int is_dialling; /* the job opens its own connection, instead of having accepted one */
 	/* For a sender, the time to connect to the receiver. For a receiver, the end of its wait
@@ -97,7 +103,8 @@ void idle_rounds_done(struct duties *duties);
 
 /* ---- image_transfers.c ---- */
 
-/* Ends the turn of the task that is fetching an image, and queues the tasks that waited for it. */
+/* Ends the turn of the task that is fetching an image, and queues the tasks that waited for it.
+ * is_over is 0 if the task only gives up its turn, and its fetch is not finished. */
 void image_transfers_end_fetch(struct duties *duties, int is_over, int has_image);
 /* Ends the fetching task's turn if it has had no source for too long. is_answered: the leader's
  * list has an entry for the task. */
@@ -119,8 +126,8 @@ bool volume_transfers_freezes(const struct transfer *x);
 bool volume_transfers_is_resting(struct duties *duties, const struct transfer *x);
 /* Returns true if the engine and the tasks allow the sender's job now. */
 bool volume_transfers_may_send(struct duties *duties, const struct transfer_assignment *assignment);
-/* Returns true for a removal that needs its own report, because the list of volumes cannot show
- * it. */
+/* Returns true for the removal of a copy or of an anonymous volume. Such a removal needs its own
+ * report, because the node's list of volumes cannot show it. */
 bool volume_transfers_reports_removal(const struct transfer *x);
 /* Runs the tasks that volume_transfers_hold_task may have held. */
 void volume_transfers_wake_tasks(struct duties *duties);
@@ -129,7 +136,8 @@ bool volume_transfers_await_content(struct duties *duties, const struct worker_t
 /* Handles the end of a job that sends volumes or an image. */
 void volume_transfers_send_ended(struct duties *duties, struct transfer_assignment *assignment,
 				 int err);
-/* These handle the end of a volume fetch, and of a job with is_change. */
+/* These handle the end of a job that fetches volumes, and of a job that restores, clears or removes
+ * a volume (is_change). */
 void volume_transfers_fetch_ended(struct duties *duties, struct transfer_assignment *assignment,
 				  const struct event_transfer_done *ev);
 void volume_transfers_change_ended(struct duties *duties, struct transfer_assignment *assignment,
@@ -141,8 +149,8 @@ struct confirmation {
 	uint64_t generation, step;
 	uint64_t at_ns; /* the swarm's time at which the copy was current */
 	uint64_t began_ms; /* when the confirming round began; 0: perhaps before the last boot */
-	uint64_t began_ns; /* the same by the host's wall clock */
-	uint64_t saved_ms; /* the began_ms that would outlive a boot; 0: none */
+	uint64_t began_ns; /* when that round began, by the host's wall clock */
+	uint64_t saved_ms; /* the value of began_ms when it was last saved to disk, or 0 */
 };
 
 /* Stores when a volume's copy was confirmed to be current. `id` is as in struct idle_copy. */
@@ -155,19 +163,22 @@ void confirmations_remind(struct duties *duties);
 
 /* ---- reverse_dial.c: the sender of volumes dials, if the receiver cannot reach it ---- */
 
-#define REVERSE_REQUEST "call" /* follows the request and a '+' */
+#define REVERSE_REQUEST "call" /* a sender that dials appends '+' and this to the request */
 
 /* Plans the first connection for a new assignment. */
 void reverse_dial_begin(struct duties *duties, struct transfer_assignment *assignment);
-/* Returns true if this node has last seen that the receiver cannot reach its sender. */
+/* Returns true if, as far as this node last saw, the transfer's receiver cannot connect to its
+ * sender. */
 bool reverse_dial_is_needed(const struct duties *duties,
 			    const struct transfer_assignment *assignment);
-/* Notes that the other end has dialled. */
+/* Notes that the transfer's other node has connected to this one. */
 void reverse_dial_asked(struct duties *duties, struct transfer_assignment *assignment);
-/* Handles the end of a job that sends or fetches. Returns true if the end needs neither a report
- * nor a pause. */
+/* Handles the end of a job that sends or fetches. Returns true if the caller should neither report
+ * an error nor pause, as while an unreachable sender may still connect by itself. */
 bool reverse_dial_ended(struct duties *duties, struct transfer_assignment *assignment, int err);
-/* Notes at the sender that an idle round has asked about the copy, or has found a change. */
+/* Called on the sender when an idle round has scanned the copied volumes. Sets when the sender
+ * connects to the receiver: soon if the volumes have changed and the receiver cannot reach the
+ * sender, and otherwise only when the next copy is overdue. */
 void reverse_dial_scanned(struct duties *duties, struct transfer_assignment *assignment,
 			  bool is_same);
 /* Tells the daemon whether other nodes may connect to this one. Also gives it two things to store:
@@ -181,7 +192,8 @@ uint64_t reverse_dial_next_copy_ms(const struct duties *duties,
 
 void backup_results_ended(struct duties *duties, struct transfer_assignment *assignment,
 			  const struct event_transfer_done *ev);
-/* Copies the result to duties.arena, and reports it to a new session. */
+/* Copies the assignment's backup result to duties.arena. With is_new_session, also reports the
+ * result to the leader again. */
 void backup_results_repeat(struct duties *duties, struct transfer_assignment *assignment,
 			   int is_new_session);
 

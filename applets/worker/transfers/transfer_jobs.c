@@ -5,10 +5,10 @@
 enum {
 	/* concurrent jobs for each action, separately for images and volumes; each is a process */
 	JOBS_MAX = 4,
-	AGAIN_MAX_MS = 2000, /* the longest pause after a refusal */
+	AGAIN_MAX_MS = 2000, /* the longest pause after the other node has refused a job */
 };
 
-/* Both ends must agree on the request. */
+/* The sender and the receiver each compute this text, and must get the same result. */
 const char *transfer_jobs_request(struct duties *duties, const struct transfer *x)
 {
 	return arena_printf(duties->step->arena, "%s %ju %d%s", x->task_id, x->generation,
@@ -37,8 +37,9 @@ static bool would_starve_others(struct duties *duties, const struct transfer_ass
 	return same == JOBS_MAX - 1;
 }
 
-/* Returns true if d fetches volumes while another fetch writes to the same folder, as a copy and a
- * move to the peer do. The second job would keep its sender waiting. */
+/* Returns true if the assignment fetches volumes into a staging folder that another fetch is
+ * writing to. That happens when a volume moves to the node that also receives its periodic copy.
+ * The second job would keep its sender waiting. */
 static bool is_folder_busy(const struct duties *duties,
 			   const struct transfer_assignment *assignment)
 {
@@ -50,7 +51,7 @@ static bool is_folder_busy(const struct duties *duties,
 		if (o == assignment || !o->job || o->what->action != TRANSFER_FETCH ||
 		    o->is_unpacking)
 			continue;
-		/* The other job is not expected to reach its sender. */
+		/* Ignore a job that dials a sender which it is known not to reach. */
 		if (o->is_dialling && reverse_dial_is_needed(duties, o))
 			continue;
 		if (slice_is(slice_of(o->what->slot), assignment->what->slot))
@@ -146,7 +147,7 @@ void transfer_jobs_asked(struct duties *duties, const struct event_transfer_aske
 	const struct slice request = slice_cut(&rest, '+');
 	const enum transfer_action action =
 		slice_is(rest, REVERSE_REQUEST) ? TRANSFER_FETCH : TRANSFER_SEND;
-	uint64_t step = 0; /* the step of the receiver's copy */
+	uint64_t step = 0; /* the version counter of the receiver's copy */
 
 	if (rest.len && action == TRANSFER_SEND &&
 	    slice_to_u64(rest, LINEAGE_NUMBER_MAX, &step) < 0)

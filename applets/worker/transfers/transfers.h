@@ -20,20 +20,20 @@ struct volume_report {
 	int has_sent_copies; /* the list of copies has been sent in this session */
 	int awaits_files; /* tasks are waiting for files to appear at a host path that they need */
 	uint64_t list_job, measure_job; /* the ids of the running jobs, or 0 */
-	int is_outdated; /* the result of list_job may miss a change of ours */
+	int is_outdated; /* volumes have changed since list_job began, so its result may be stale */
 	/* when the next listing starts, and when the last one started */
 	uint64_t due_ms, listed_ms;
 	unsigned tries;
 	uint8_t sent[SHA256_LEN]; /* digest of the last list; zeros: always send the next */
 	enum { SIZES_UNWANTED, SIZES_WANTED, SIZES_KNOWN } sizing;
 	struct arena sizes_arena;
-	struct list sizes; /* struct session_holding, by name */
+	struct list sizes; /* the measured volumes: struct session_holding, by name */
 	struct list stored, contents, logs; /* as in struct session_holdings */
 	bool sends_logs; /* the leader has asked for the sizes of logs */
 	/* Each maps a volume's name to its version counters (struct volume_mark): */
-	struct map known; /* the newest marks that the managers know */
+	struct map known; /* the newest counters that the managers know */
 	struct map expected; /* the content of `known` when list_job began */
-	struct map listed; /* the result of the job `listed_id` */
+	struct map listed; /* as found by the last listing job, whose id is listed_id */
 	uint64_t listed_id;
 };
 
@@ -56,14 +56,16 @@ struct duties {
 	char fetcher[WORKER_ID_MAX + 1]; /* id of the task that fetches its image, or "" */
 	/* since when the fetching task has waited for the leader to name sources */
 	uint64_t fetcher_ms;
-	uint64_t alone_ms; /* since when tasks with a fence have had no manager, or 0 */
+	uint64_t alone_ms; /* since when no manager is reachable, for the fencing timers; or 0 */
 };
 
 /* ---- duties.c: the leader's list ---- */
 
-/* Replaces the list of struct transfer_message, which is copied. */
+/* Replaces the node's assignments by `transfers`, the leader's list of struct transfer_message. The
+ * list is copied. */
 void duties_assign(struct duties *duties, const struct list *transfers, int is_new_session);
-/* Repeats the checks and restores that are still listed: the engine may have lost volumes. */
+/* Repeats the volume checks and restores that the leader still lists, because the engine may have
+ * lost volumes. */
 void duties_doubt(struct duties *duties);
 void duties_done(struct duties *duties);
 
@@ -122,7 +124,7 @@ int backup_results_progress(struct duties *duties, const struct event_engine_dat
 struct strings writers_volumes(struct worker_tasks *tasks, const struct task *t);
 /* Returns true if the task mounts one of these volumes. */
 bool writers_mounts(struct worker_tasks *tasks, const struct task *t, const struct strings *names);
-/* Returns true if another task of its service may have taken over the task's anonymous volume. */
+/* Returns true if another task of t's service may have taken over t's anonymous volume. */
 bool writers_has_heir(struct worker_tasks *tasks, const struct worker_task *t);
 /* Returns true if a container of another task is in the way of a job with the transfer's
  * volumes. */
@@ -155,7 +157,8 @@ void volume_report_measure(struct volume_report *volumes, bool with_logs);
 void volume_report_changed(struct volume_report *volumes, int must_send);
 /* Handles an engine's event about a volume. */
 void volume_report_event(struct volume_report *volumes, struct slice name);
-/* Handles EVENT_TRANSFER_DONE. Returns false for the job of an assignment. */
+/* Handles EVENT_TRANSFER_DONE. Returns false if the job is not one of volume_report.c, but belongs
+ * to a transfer. */
 bool volume_report_ended(struct volume_report *volumes, const struct event_transfer_done *ev);
 /* Starts the jobs that are due. */
 void volume_report_pump(struct volume_report *volumes);

@@ -276,7 +276,7 @@ void specs_read(struct judge *j, const char *id, struct slice text)
 		judge_rule(j, EXCUSE_NONE, "the spec of service %s is no JSON", id);
 	else
 		read_whole_spec(j, s, spec);
-	note_regrouping(j, s); /* in its former party, and in its new one */
+	note_regrouping(j, s); /* called before and after form_parties, as s may change its party */
 	form_parties(j);
 	note_regrouping(j, s);
 }

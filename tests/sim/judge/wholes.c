@@ -224,8 +224,8 @@ void wholes_look(struct judge *j, struct history *h)
 	h->project = project;
 }
 
-/* Returns true if the machine has the volume as it was in the copy p, which is of another
- * volume. */
+/* Returns true if p's machine has the volume h as it was copied at the same moment as p, which is a
+ * copy of another volume. */
 static bool is_of_same_copy(const struct judge *j, const struct history *h, const struct spare *p)
 {
 	const struct spare *own = h->spares;
@@ -235,8 +235,8 @@ static bool is_of_same_copy(const struct judge *j, const struct history *h, cons
 	return own && own->last == judge_data(j, p->machine, h);
 }
 
-/* Returns true if both were the project's data on one host when that copy was made, and no command
- * has given either up. */
+/* Returns true if the volumes a and b were one project's data on one host when the copy p was made,
+ * and no command has given either up. */
 static bool were_together(const struct history *a, const struct history *b, const struct spare *p)
 {
 	const struct history *const both[] = { a, b };
@@ -252,8 +252,8 @@ static bool were_together(const struct history *a, const struct history *b, cons
 	return a->home == b->home && strcmp(a->project, b->project) == 0;
 }
 
-/* Several copies may have what the container has found. Returns true if none of them has brought
- * the other volume along. */
+/* Returns true if h's data on the machine comes from a copy that should have brought the volume
+ * `other` along, and has not. If several copies match h's data, this must hold for each. */
 static bool is_left_behind(const struct judge *j, const struct history *other,
 			   const struct history *h, int machine)
 {

@@ -33,7 +33,8 @@ enum {
 static const struct folder_case {
 	const char *name; /* NAME.state has its whole state */
 	int is_locked; /* the folder is locked with NAME.key */
-	/* 44a9554 also wrote a transaction's zeros, and a founder's address pool in node.json. */
+	/* Set for the folders of commit 44a9554, which wrote more than today's code: a
+	 * transaction's zero values, and the first manager's address pool in node.json. */
 	int writes_more;
 } folders[] = {
 	{ "44a9554/manager", 0, 1 },  { "44a9554/locked", 1, 1 },   { "7f8de1ea/manager", 0, 0 },
@@ -270,7 +271,7 @@ static void add_change(struct txn *t, const struct json *change)
 	void *object;
 
 	if (kind < 0)
-		return; /* the bytes will differ */
+		return; /* an unknown kind: the comparison of the bytes then fails */
 	if (json_to_u64(json_get(change, "Version"), &version) == 0) {
 		txn_remove(t, (enum object_kind)kind, json_text(&arena, change, "Remove"), version);
 		return;
@@ -525,7 +526,7 @@ static void check_netmap_records(const char *name)
 		CHECK_INT(netmap_parse(&arena, line, &record, NULL), 0);
 		buf_reset(&written);
 		netmap_build(&record, &written);
-		if (record.has_dns_rules) { /* the worker adds this to the manager's text */
+		if (record.has_dns_rules) { /* the worker adds this flag to the manager's record */
 			struct slice built = arena_copy(&arena, buf_slice(&written));
 
 			buf_reset(&written);

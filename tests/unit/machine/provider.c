@@ -212,7 +212,8 @@ enum trouble {
 	REQUEST_LOST,
 	TOO_FAST,
 	SERVER_ERROR,
-	/* After these, the provider has done what was asked. */
+	/* With the following troubles, the provider has carried out the request, but its answer
+	 * fails. */
 	GATEWAY_TIMEOUT,
 	CONNECTION_BROKEN,
 	ANSWER_LATE,

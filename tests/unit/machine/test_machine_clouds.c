@@ -8,7 +8,7 @@
 
 static const struct cloud_flags {
 	const char *driver, *variable;
-	const char *secret; /* the flags, without the last value */
+	const char *secret; /* the flags for the credentials; the test appends the secret */
 	const char *image_key, *newest, *server;
 } clouds[] = {
 	{ "digitalocean", "$DIGITALOCEAN_ACCESS_TOKEN", "--digitalocean-access-token", "Image",

@@ -20,7 +20,8 @@ enum {
 	COPY_BYTES_MAX = 1 << 30, /* a media library must not fill the node's disk each week */
 	COPY_ENTRY_BYTES = 4096, /* the size charged for each entry, which limits their number */
 	COPY_DEPTH_MAX = 64,
-	TAIL_BYTES_MAX = 1 << 20, /* engines split a line at 16 KiB */
+	/* enough for a log's last 10 lines, which engines split at 16 KiB */
+	TAIL_BYTES_MAX = 1 << 20,
 };
 
 struct copier {
@@ -93,7 +94,8 @@ static void copy_entry(struct copier *c, const struct dir_entry *e)
 	char again[32];
 
 	close_copies(c, e->depth);
-	(void)snprintf(again, sizeof(again), "/proc/self/fd/%d", e->fd); /* it fits */
+	/* the buffer is large enough */
+	(void)snprintf(again, sizeof(again), "/proc/self/fd/%d", e->fd);
 	const int in =
 		job_check(S_ISREG(e->st.st_mode) ? open(again, O_RDONLY) : dup(e->fd), c->source);
 	const int out = e->depth ? create_copy(c, in, &e->st, c->to_fds[e->depth - 1], e->name) :
@@ -164,7 +166,7 @@ static void add_last_lines(struct arena *a, struct strings *all, const char *pre
 
 		for (char *c = shown; *c; c++) {
 			if (*c == '\t')
-				*c = ' '; /* a client would print a question mark */
+				*c = ' '; /* a client would print a tab as "?" */
 		}
 		*all = strings_with(a, all, shown);
 	}

@@ -23,7 +23,7 @@ enum { TABLE_MAX = 64 << 20, PIECE_BYTES = 4096 }; /* a namespace has at most 10
 
 struct container_mounts_note {
 	const char *file, *source, *keys;
-	struct container_mount folder; /* its identity, mode and owners */
+	struct container_mount folder; /* the identity, mode and owners of the bind's source */
 	uint64_t under_count;
 };
 
@@ -74,7 +74,7 @@ static struct list read_mount_table(struct arena *a, int fd)
 	struct buf text;
 
 	buf_init(&text, TABLE_MAX);
-	(void)lseek(fd, 0, SEEK_SET); /* else no mount shows */
+	(void)lseek(fd, 0, SEEK_SET); /* if this fails, the table reads as empty */
 	for (ssize_t n = read(fd, piece, sizeof(piece)); n > 0; n = read(fd, piece, sizeof(piece)))
 		buf_add(&text, piece, (size_t)n);
 	for (struct slice rest = buf_slice(&text); rest.len; rows.count++) {

@@ -29,7 +29,7 @@ struct container_mount {
 	/* the identity of the bind's folder if the mount is directly on it, or else 0 */
 	uint64_t identity;
 	uint32_t mode, uid, gid; /* those of the bind's folder, for a mount point in a copy */
-	uint64_t mount_id, device; /* device: 0 if it shows only a part of a file system */
+	uint64_t mount_id, device; /* device is 0 if the mount shows only a part of a file system */
 };
 
 /* Zeroed, it has no mounts. */
@@ -45,8 +45,8 @@ struct container_mounts {
 void container_mounts_begin(struct job *job);
 /* Returns the containers' present mounts, as struct container_mount. */
 struct list container_mounts_list(struct job *job);
-/* Returns the container's mount that has the file of that name in the folder fd, or NULL. Follows a
- * link only with AT_FDCWD. */
+/* Returns the mount, made by a container, on which the file `name` in the folder fd lies; or NULL.
+ * Follows a symbolic link only if fd is AT_FDCWD. */
 const struct container_mount *container_mounts_find(struct job *job, int fd, const char *name);
 /* Returns the first mount of a container at or below a path without links, or NULL. */
 const struct container_mount *container_mounts_find_within(struct job *job, const char *path);

@@ -18,7 +18,7 @@ static uint64_t measure_entries(struct job *job, const char *folder, const char 
 			bytes += measure_bytes(job,
 					       arena_printf(&job->arena, "%s/%s", folder, d.name));
 	}
-	(void)dir_close(&d); /* the folder of the other engine is missing */
+	(void)dir_close(&d); /* no error: only Docker's or Podman's folder exists */
 	return bytes;
 }
 

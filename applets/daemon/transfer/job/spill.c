@@ -54,7 +54,8 @@ static void *add_region(struct region r)
 	return r.at;
 }
 
-/* Returns 0 without room. Some file systems cannot promise it. */
+/* Grows the file from `from` to `to` bytes. Returns 0 if the disk has no room. Where the file
+ * system cannot reserve space, this only writes the last byte. */
 static int extend_spill_file(int fd, size_t from, size_t to)
 {
 	if (to - from > room_left(spilling, fd))

@@ -18,7 +18,7 @@
 
 struct probe_walk {
 	struct arena *arena;
-	struct strings ours; /* without links */
+	struct strings ours; /* the swarm's own folders, with symbolic links resolved */
 	const char **folders; /* all that were found, in the order of the walk */
 	uint32_t folder_count, name_count;
 };
@@ -104,7 +104,7 @@ int user_path_look_within(int timeout_ms, int (*look)(const void *context), cons
 	close(ends[1]);
 	if (pid > 0 && poll(&(struct pollfd){ ends[0], POLLIN, 0 }, 1, timeout_ms) == 1 &&
 	    read(ends[0], &answer, 1) == 1)
-		(void)waitpid(pid, NULL, 0); /* the answer is all that matters */
+		(void)waitpid(pid, NULL, 0); /* only reaps the child, which has answered */
 	else if (pid > 0)
 		(void)kill(pid, SIGKILL); /* it may have ended */
 	close(ends[0]);

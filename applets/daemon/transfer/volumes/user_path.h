@@ -6,15 +6,15 @@
 #define SB_APPLETS_DAEMON_TRANSFER_VOLUMES_USER_PATH_H
 #include "applets/lib/model/table.h"
 
-enum { USER_PATH_NAMES_MAX = 5000 }; /* a walk reads so many names in some ms */
+enum { USER_PATH_NAMES_MAX = 5000 }; /* a walk reads this many names within milliseconds */
 
 /* Returns false if the absolute path is missing, or contains only folders, sockets and
  * placeholders. The folders in `ours` are ignored, and so is what the swarm has put beside them
  * (marks.c). Returns true otherwise, also for a tree that has more than USER_PATH_NAMES_MAX names
  * or cannot be read. */
 bool user_path_has_files(struct arena *a, const char *path, const struct strings *ours);
-/* Calls `look` in a copy of this process, and returns its result, from 0 to 255; or 0 if it has
- * none after timeout_ms. Call it before the job is confined. */
+/* Calls `look` in a forked child, and returns its result, from 0 to 255. Returns 0 if the child has
+ * not answered after timeout_ms. Call it before the job is confined. */
 [[nodiscard]] int user_path_look_within(int timeout_ms, int (*look)(const void *context),
 					const void *context);
 #endif

@@ -116,7 +116,8 @@ static const struct json *parse_exported_file(const struct image_export *x, cons
 	return root;
 }
 
-/* Layers with one diff id get one file, also if the engine has two forms of them. */
+/* Fills in layer `index` of the offer from the export's file `name`. Layers with the same diff id
+ * use the same file, even if the engine has two forms of them. */
 static int describe_exported_layer(const struct image_export *x, struct slice name,
 				   struct image_offer *o, uint32_t index)
 {

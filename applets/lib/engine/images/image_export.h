@@ -21,7 +21,8 @@
 enum {
 	IMAGE_EXPORT_KEPT_MAX = 16 << 20, /* bytes in memory: the code of most applications */
 	IMAGE_EXPORT_FILES_MAX = 4096, /* up to four for each layer, or several platforms */
-	IMAGE_EXPORT_PIECE_MAX = 64 << 10, /* the largest piece of a layer that is kept in memory */
+	/* a layer that is kept in memory is yielded in such pieces */
+	IMAGE_EXPORT_PIECE_MAX = 64 << 10,
 };
 
 /* All fields are private. */

@@ -334,8 +334,8 @@ struct strings restore_notes_volumes(struct arena *a, const struct state *state,
 	return all;
 }
 
-/* Skips a volume whose home node still has its data: the user has asked to replace exactly that
- * data. */
+/* A volume whose home node still has its data needs no question: the user has asked to replace
+ * exactly that data. */
 void restore_notes_ask_about_old_data(struct arena *a, const struct state *state,
 				      struct restore_plan *chosen)
 {

@@ -145,7 +145,7 @@ enum api_outcome projects_store(struct call *c)
 	r.stored_at = 0;
 	if (state_level(c->turn->state) < PROJECTS_ORIGINS_LEVEL)
 		r.variables = (struct list){};
-	else if (old && !r.variables.count) /* an older client has dropped them */
+	else if (old && !r.variables.count) /* an older client omits the variables */
 		r.variables = old->variables;
 	if (old && !r.sources && r.sources_digest &&
 	    slice_is(slice_of(old->sources_digest), r.sources_digest))
@@ -190,7 +190,8 @@ enum api_outcome projects_files(struct call *c)
 			continue;
 		const struct unfit_files found = unfit_files_of_volume(c->turn->arena, s, v);
 
-		if (found.other && found.has_store) { /* else the rollback itself has warned */
+		/* without has_store, the rollback has already warned */
+		if (found.other && found.has_store) {
 			json_write_str(&b.w, found.other);
 			is_pending = 1;
 		}

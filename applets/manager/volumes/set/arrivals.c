@@ -65,8 +65,9 @@ static void finish_arrival(struct set_step *x, struct volume *v)
 		replication_begin_lineage(x, v, v->generation);
 	} else if (is_loss_of_arrival(v)) {
 		members_note_replaced(v);
-		/* Earlier copies may have the lost writes, and must not be used. But a former copy
-		 * is older than the loss, and stays valid. */
+		/* Start a new history of the content, because earlier copies may have the lost
+		 * writes, and must not be used. The exception is v->former: that copy is older than
+		 * the loss, and stays valid. */
 		if (!v->former)
 			v->lineage = v->generation;
 	}
@@ -89,13 +90,14 @@ static const struct volume_holder *find_lost_writes(const struct set_step *x,
 	for (const struct volume_holder *h = all; h < all + v->holders.count; h++) {
 		if (h->standing != HOLDER_LEFT)
 			continue;
-		/* The data is gone, or out of reach for good. */
+		/* Skip a node that has lost the data, or has been removed from the swarm. */
 		if (h->err || !state_node(x->state, h->node_id))
 			continue;
-		/* This import has replaced that home. */
+		/* The current import has replaced h's node as the volume's home. */
 		if (slice_is(slice_of(v->arrival->from), h->node_id))
 			return h;
-		/* An earlier loss has replaced this home, and its node is still down. */
+		/* An earlier data loss has replaced h's node as the home, and that node is still
+		 * down. */
 		if (holder_has_lost_writes(x->state, v, h) &&
 		    !node_query_is_up(x->state, h->node_id))
 			return h;
@@ -192,7 +194,7 @@ static const char *find_hindrance(const struct set_step *x, const struct volume 
 	/* An import or a move ends with its first failure. */
 	if (volume_unpacks_import(v) || v->arrival->from)
 		return nullptr;
-	/* Any other unpacking is retried, and its last failure is reported until then. */
+	/* Any other unpacking is retried, and its last error is reported until the retry. */
 	return v->err;
 }
 
@@ -317,7 +319,8 @@ static void fail_arrival(struct set_step *x, struct volume *v, struct unpack_err
 		if (members_must_rest(x))
 			break;
 		members_note_failure(x, error.text);
-		members_begin_generation(x, nullptr); /* so the node sees a new job */
+		/* a new version number makes the node unpack again */
+		members_begin_generation(x, nullptr);
 		break;
 	}
 }

@@ -185,8 +185,8 @@ static void add_version(struct part_lister *l, const char *releases)
 		 !source[len]);
 }
 
-/* Adds the part for a folder. The label's key is the volume's name, and its value is the folder's
- * key in the project's record. */
+/* Adds the part for a bound folder or file. folder->key is the name under which the swarm tracks it
+ * as a volume, and folder->value is its key in the project's record. */
 static void add_folder(struct part_lister *l, const struct label *folder)
 {
 	const char *path = persistent_path(folder->key), *own = project_path_of_key(folder->value);

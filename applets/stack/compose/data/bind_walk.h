@@ -20,8 +20,8 @@ struct bind_walk {
 	/* id of the node to which an earlier `up` has constrained the service */
 	const char *constrained_to;
 	const char *home; /* id of the node that has the service's other data */
-	const char *local_path; /* a new path whose files only this host has */
-	const char *empty_path; /* a new folder that any host can make */
+	const char *local_path; /* a newly bound path whose files exist only on this host */
+	const char *empty_path; /* a newly bound folder without files, so any host can create it */
 };
 
 enum path_content { PATH_MISSING, PATH_EMPTY, PATH_FILLED };
@@ -34,7 +34,8 @@ enum path_content bind_walk_look(struct bind_walk *w, const char *path);
 bool bind_walk_is_here(const struct bind_walk *w, const char *node_id);
 /* Returns the path without links, as far as it exists on this host. */
 const char *bind_walk_resolve(const struct bind_walk *w, const char *path);
-/* Returns true for a path that any host can make for the project, and that holds no data. */
+/* Returns true for a volatile or system path, which belongs to each host and holds none of the
+ * project's data. */
 bool bind_walk_is_hosts_path(const char *path);
 /* Returns true if the volume's data is lost, and the managers are waiting for it to return. */
 bool bind_walk_is_lost(const struct volume_answer *volume);

@@ -165,7 +165,8 @@ static bool is_folder_empty(const struct volume_answer *v)
 	return home && home->is_empty;
 }
 
-/* Returns true if tasks may have written to what the swarm has at `was`. */
+/* Returns true if tasks may have written to the swarm's data at `was`, the host path at which the
+ * bind was stored so far. */
 static bool may_have_writes(const struct project *p, const struct bind_root *root, const char *was)
 {
 	const struct volume_answer *v = project_volume_find(p, was);

@@ -32,7 +32,8 @@ struct projection {
 
 /* A file or a folder in a bind. */
 struct piece {
-	const char *below; /* "" or "/path" */
+	/* its path below the bind's source: "/path", or "" for the source itself */
+	const char *below;
 	struct tar_entry entry;
 	int has_names;
 };
@@ -275,7 +276,8 @@ static void add_pieces_to_tree(struct projection *x, struct declared_service *d,
 		       arena_printf(a, "%s\t%s", bind->target, bind->source));
 }
 
-/* Returns true if the path lies in the bind, and its source has nothing there. */
+/* Returns true if the container's path `name`, relative to `folder`, lies inside the bind, and the
+ * bind's source has no file or folder at that place. */
 static bool lacks_mount_point(struct projection *x, const struct mount *bind, const char *folder,
 			      const char *name)
 {
@@ -476,7 +478,8 @@ void projection_prepare(struct project *p, const struct host *host)
 	map_done(&x.secrets);
 }
 
-/* Sets *past by comparing the file with the deployed secret, which only the managers can do. */
+/* Sets *past by comparing the file with the deployed secret. The managers do the comparison,
+ * because only they can read a secret. */
 static int compare_projected_file(const struct project *p, const char *path,
 				  enum pointer_past *past, struct errmsg *msg)
 {
@@ -542,8 +545,8 @@ void projection_tell(const struct project *p, const struct host *host)
 	}
 }
 
-/* Returns true if the containers that read a copy survive the deploy. A change of only the
- * placement replaces no container that still fits it. */
+/* Returns true if the deploy keeps the containers that read a projected copy of a bind. The
+ * placement is not compared, because changing it replaces no container that still fits it. */
 static bool keeps_copy_readers(const struct declared_service *d)
 {
 	struct task_spec now = d->stored->spec.task_template;

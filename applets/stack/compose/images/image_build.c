@@ -34,7 +34,7 @@ struct chosen_builder {
 	enum dockerfile_builder kind; /* the kind of classic builder, if BuildKit is not used */
 	const char *platform; /* platform of the engine that builds */
 	const char *managers_platform, *managers_processor;
-	const char *name; /* of a builder of buildx that the user has chosen, or NULL */
+	const char *name; /* the buildx builder that the user has chosen, or NULL */
 };
 
 /* Runs docker with these words, and returns its output; NULL if it fails or is missing. */
@@ -170,7 +170,8 @@ static void consider_users_docker(struct project *p, int must, struct chosen_bui
 		*c = users;
 }
 
-/* Refuses what a classic builder would misread, with ERR_UNSUPPORTED. */
+/* Returns ERR_UNSUPPORTED if the build uses a feature that a classic builder (one without BuildKit)
+ * would misread. Reads the Dockerfile into *text. */
 static int check_classic_build(struct project *p, const struct stack_build *b,
 			       const struct chosen_builder *c, struct slice *text,
 			       struct errmsg *msg)
@@ -226,7 +227,7 @@ static int settle_classic_builder(struct project *p, const struct stack_build *b
 				  "a docker without buildx ignores %s: install buildx, or use "
 				  "--builder manager",
 				  rules);
-	if (rules) { /* build_context.c applies that ignore file */
+	if (rules) { /* switch to the manager's builder: build_context.c applies the ignore file */
 		*c = (struct chosen_builder){ 0 };
 		return read_managers_builder(p->cli, c, msg);
 	}
@@ -399,7 +400,7 @@ static int build_with_docker(struct project *p, const struct stack_build *b,
 		.is_shown = !quiet && project_steps_stream(p->cli) == CLI_OUT && !draws,
 	};
 
-	if (c->has_buildkit) /* before version 23, docker would not use it unasked */
+	if (c->has_buildkit) /* before version 23, docker uses BuildKit only on request */
 		build.variables = strings_with(a, &build.variables, "DOCKER_BUILDKIT=1");
 	int err = p->edge->start(a, &build, msg);
 

@@ -34,7 +34,8 @@ static struct declared_service make_service(const struct project *p, const struc
 	m.details->key = project_key_of(p, s);
 	m.details->place = arena_printf(a, "service %s", m.details->key);
 	m.details->started = s->start_only;
-	/* no shared group here: the managers scale a service and its sidecars together */
+	/* Give each service a group of its own: the managers already scale a service and its
+	 * sidecars together. */
 	m.details->group = (uint32_t)(s - p->services);
 	return m;
 }

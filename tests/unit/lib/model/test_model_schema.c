@@ -32,7 +32,7 @@ struct schema {
 	struct arena arena;
 	struct strings lines;
 	const struct table *tables[TABLES_MAX];
-	uint8_t levels[TABLES_MAX]; /* for each table, the lowest level that reaches it */
+	uint8_t levels[TABLES_MAX]; /* for each table, the lowest level at which it is used */
 	uint32_t table_count;
 	/* the number of leading tables that are stored; the others are only sent */
 	uint32_t stored_count;
@@ -163,7 +163,7 @@ static struct strings read_golden_lines(struct arena *a)
 	struct buf text;
 
 	buf_init(&text, SCHEMA_MAX);
-	(void)file_read(SCHEMA_PATH, SCHEMA_MAX, &text, NULL); /* then every line is missing */
+	(void)file_read(SCHEMA_PATH, SCHEMA_MAX, &text, NULL); /* on failure, the list is empty */
 	for (struct slice rest = buf_slice(&text); rest.len;) {
 		struct slice line = slice_cut(&rest, '\n');
 

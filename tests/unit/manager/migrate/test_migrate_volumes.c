@@ -177,7 +177,7 @@ static void check_volumes_stay(const char *golden)
 
 	migrated_load(&before, golden);
 	migrated_load(&s, golden);
-	(void)migrated_run(&s); /* other objects may change */
+	(void)migrated_run(&s); /* only the volumes must stay unchanged */
 	CHECK(before.objects[OBJECT_VOLUME].count > 0);
 	CHECK_INT(s.objects[OBJECT_VOLUME].count, before.objects[OBJECT_VOLUME].count);
 	for (struct map_entry *e = state_first(&before, OBJECT_VOLUME); e; e = map_next(e))

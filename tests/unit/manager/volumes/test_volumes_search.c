@@ -358,8 +358,8 @@ TEST(data_is_safe_during_an_import)
 	SEARCH(1, 2, RUN(SET_IMPORT, 0, 1));
 }
 
-/* The returning volume's record then says that both volumes move together, while the other volume's
- * record lists only itself. */
+/* After these moves, the returning volume's record says that both volumes move together, while the
+ * other volume's record lists only itself. */
 TEST(leader_rests_when_a_service_stops_while_a_lost_volume_returns_to_a_drained_home)
 {
 	static const struct small_move moves[] = { ACT(SMALL_SCALE, 0, 0),

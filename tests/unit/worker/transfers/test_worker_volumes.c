@@ -307,7 +307,8 @@ TEST(a_copy_freezes_all_tasks_of_its_volume_and_a_final_copy_awaits_their_end)
 	rig_add_task(r, "other", "b");
 	rig_add_transfer(r, TRANSFER_SEND, "0", "a");
 	rig_assign(r);
-	CHECK(!ask_for_copy(r, "0 7 0")); /* it lacks the step of the peer's copy */
+	/* refused: the request lacks "+STEP", the copy's version */
+	CHECK(!ask_for_copy(r, "0 7 0"));
 	CHECK(ask_for_copy(r, "0 7 0+0"));
 	CHECK_INT(rig_open_job(r, TRANSFER_SEND, 0)->writers, 2);
 	CHECK(rig_end_transfer(r, TRANSFER_SEND, 0));
