@@ -499,10 +499,10 @@ static const char *describe_set_back(const struct wording *w)
 {
 	return arena_printf(
 		w->arena,
-		"project %s: %s %s, so the project continues on %s %s.%s To end this warning, "
+		"project %s: %s %s, so the project continues%s %s.%s To end this warning, "
 		"run %s.",
 		w->trouble->project, w->host, volume_use_loss_cause(w->first),
-		holder_hostname(w->state, volume_home(w->first)), word_new_data(w),
+		volume_use_loss_place(w->arena, w->state, w->first), word_new_data(w),
 		offer_way_back(w), word_forget(w, "--warnings"));
 }
 

@@ -323,16 +323,26 @@ const char *volume_use_loss_cause(const struct volume *v)
 	return causes[v->loss->cause];
 }
 
+const char *volume_use_loss_place(struct arena *a, const struct state *s, const struct volume *v)
+{
+	if (!volume_home(v))
+		return "";
+	const char *host = holder_hostname(s, volume_home(v));
+	const bool has_moved_back =
+		v->loss->cause != LOSS_VANISHED && v->loss->host && !strcmp(host, v->loss->host);
+
+	return has_moved_back ? "" : arena_printf(a, " on %s", host);
+}
+
 const char *volume_use_loss(struct arena *a, const struct state *s, const struct volume *v)
 {
 	if (!v->loss || is_loss_untold(s, v))
 		return NULL;
 	const struct list users = volume_use_users(a, s, v->name);
-	const struct volume_holder *home = volume_home(v);
 	const char *cause = arena_printf(a, "%s %s", v->loss->host ? v->loss->host : "its host",
 					 volume_use_loss_cause(v));
 	const char *who = users.count ? volume_use_names(a, &users) : "the next task";
-	const char *where = home ? arena_printf(a, " on %s", holder_hostname(s, home)) : "";
+	const char *where = volume_use_loss_place(a, s, v);
 	const char *from =
 		v->loss->cause == LOSS_FORGOTTEN ? "without that data" : "with an empty volume";
 	char when[TIME_TEXT_MAX];

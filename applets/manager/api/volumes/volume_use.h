@@ -44,6 +44,9 @@ enum volume_state volume_use_state(struct arena *a, const struct state *s, const
 				   const struct list *users);
 /* Returns what has happened to the host whose data of v was lost (v->loss), as in "was lost". */
 const char *volume_use_loss_cause(const struct volume *v);
+/* Returns " on HOST" for the host where the tasks continue after v's loss. Returns "" if v has no
+ * home, or has moved back to the lost host, where those words would contradict the cause. */
+const char *volume_use_loss_place(struct arena *a, const struct state *s, const struct volume *v);
 /* Returns v->loss as a sentence: which services continue from which data, and where the newer data
  * is. Returns NULL if there is nothing to report. */
 const char *volume_use_loss(struct arena *a, const struct state *s, const struct volume *v);
