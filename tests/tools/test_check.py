@@ -290,7 +290,7 @@ class OurTable(Scratch):
             self.run_in_tree("bash -c " + shlex.quote(command.replace("${{ matrix.part }}", part)))
             dealt += self.lines[0].split()
         self.run_in_tree("tools/check --hunt --list weekly")
-        self.assertIn("lab-openssl", dealt)
+        self.assertIn("cross-openssl-arm64", dealt)
         self.assertCountEqual(dealt, self.lines)
 
     def test_an_unknown_stage_is_refused(self):
