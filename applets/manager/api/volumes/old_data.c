@@ -338,12 +338,11 @@ const char *old_data_explain(const struct old_data *old)
 		[OLD_DATA_AWAY] = "its host is not ready",
 		[OLD_DATA_NEEDED] = "a move or a restore may still need it",
 		[OLD_DATA_IN_USE] = "a task uses it",
-		[OLD_DATA_LAST] = "the current data is unreachable or empty",
-		[OLD_DATA_UNMERGED] = "it may have writes that the current data lacks",
+		[OLD_DATA_LAST] = "the present data is out of reach or empty",
+		[OLD_DATA_UNMERGED] = "it may have writes that the present data lacks",
 		[OLD_DATA_CHANGED] = "it has changed since its move",
-		[OLD_DATA_CHECKOUT] = "it contains files of a checkout",
-		[OLD_DATA_UNKNOWN] = "its host cannot tell whether the current data includes all "
-				     "of it",
+		[OLD_DATA_CHECKOUT] = "it has files of a checkout",
+		[OLD_DATA_UNKNOWN] = "its host cannot tell whether the present data has all of it",
 	};
 
 	return reasons[old->safety];
