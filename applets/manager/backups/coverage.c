@@ -27,8 +27,8 @@ const char *const coverage_reasons[] = {
 	[OMITS_OF_TASK] = ("each task has its own" ACCEPT),
 	[OMITS_REMOTE] = ("its data is on other storage" ACCEPT),
 	[OMITS_SHARDS] = "each replica has its own volumes, which are saved instead",
-	[OMITS_OF_IMAGE] = "the image's VOLUME is deleted with its task: mount a volume at that "
-			   "path",
+	[OMITS_OF_IMAGE] = ("the image's VOLUME is deleted with its task: mount a volume at that "
+			    "path"),
 	[OMITS_HIDDEN] = ("the image's VOLUME is not part of the mount above it, and is deleted "
 			  "with its task: copy its data out, and mount a volume at exactly that "
 			  "path"),

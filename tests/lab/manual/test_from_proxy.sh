@@ -56,7 +56,7 @@ waits_for_ports() { has 'port 443/tcp.*in use' run_on 1 'swarmbox health || true
 
 start_nginx() {
 	local live=/etc/letsencrypt/live/shop.example.org
-	certificate shop DNS:shop.example.org && put $live/fullchain.pem <shop.pem && put $live/privkey.pem <shop.key || return
+	certificate shop DNS:shop.example.org && put "$live"/fullchain.pem <shop.pem && put "$live"/privkey.pem <shop.key || return
 	put /etc/nginx/conf.d/shop.conf <<-END
 		server {
 		listen 443 ssl;
@@ -90,10 +90,10 @@ start_traefik() {
 	d 1 network create proxy && run_on 1 "swarmbox swarm update --traefik-acme url=$authority; swarmbox compose up --wait" &&
 		d 1 run -d --name traefik --restart always --network proxy -p 80:80 -p 443:443 --stop-signal SIGTERM \
 			-v /var/run/docker.sock:/var/run/docker.sock -v "$TRAEFIK:/traefik:ro" -v /lib:/lib:ro -v /lib64:/lib64:ro \
-			-v /srv/traefik:/data -v $trust_store:$trust_store:ro lab/box /traefik --global.checknewversion=false \
+			-v /srv/traefik:/data -v "$trust_store":"$trust_store":ro lab/box /traefik --global.checknewversion=false \
 			--providers.docker --providers.docker.exposedbydefault=false --providers.docker.network=proxy \
 			--entrypoints.web.address=:80 --entrypoints.websecure.address=:443 "$resolver.caserver=$authority" \
-			$resolver.storage=/data/acme.json $resolver.httpchallenge.entrypoint=web || return
+			"$resolver".storage=/data/acme.json "$resolver".httpchallenge.entrypoint=web || return
 	eventually 60 is_served wiki && eventually 10 x 1 grep -q wiki.example.org /srv/traefik/acme.json && return
 	d 1 logs traefik
 	return 1

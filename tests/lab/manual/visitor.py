@@ -1,7 +1,7 @@
 """visitor.py ADDRESS HOST AUTHORITIES STOP_FILE: a steady HTTPS client, for measuring an outage.
 
-Until STOP_FILE exists, it asks for / over a new connection, checks the certificate, and waits 10 ms.
-For each request, it prints the time at which that request ended, and "ok" or the error.
+Until STOP_FILE exists, it asks for / over a new connection, checks the certificate, and waits
+10 ms. For each request, it prints the time at which that request ended, and "ok" or the error.
 """
 
 import socket

@@ -99,9 +99,14 @@ TEST(each_kind_of_problem_has_its_own_name_a_cause_and_a_remedy)
 TEST(each_health_rule_has_its_own_name_and_a_severity)
 {
 	for (int i = 0; i < HEALTH_RULES; i++) {
-		CHECK(health_rules[i].name && health_rules[i].severities);
-		for (int other = 0; other < i; other++)
-			CHECK(strcmp(health_rules[i].name, health_rules[other].name) != 0);
+		const char *name = health_rules[i].name;
+
+		CHECK(name && health_rules[i].severities);
+		for (int other = 0; name && other < i; other++) {
+			const char *earlier = health_rules[other].name;
+
+			CHECK(earlier && strcmp(name, earlier) != 0);
+		}
 	}
 	CHECK_INT(health_rules[RULE_QUORUM].severities,
 		  (1U << SEVERITY_WARNING) | (1U << SEVERITY_CRITICAL));
