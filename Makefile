@@ -9,7 +9,7 @@
 #
 # Test (docs/contributing/testing.md); each takes STAGES= to choose among its stages
 #	make check			before a commit; with SINCE=HEAD, only what your edits affect
-#	make gate PART=1|2|3|4		before a release: sanitizers, linters, labs and engines; resumes
+#	make gate PART=1|2|3|4|5	before a release: sanitizers, linters, labs and engines; resumes
 #	make hunt MINUTES=60		in spare time: fresh seeds, fuzzers, planted faults, processors
 #
 # One tool at a time

@@ -11,7 +11,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        part: [2, 3, 4] # .ci/run has the first
+        part: [2, 3, 4, 5] # .ci/run has the first
     uses: ./.github/workflows/debian.yml
     with:
       name: gate-${{ matrix.part }}

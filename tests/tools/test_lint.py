@@ -76,7 +76,7 @@ class Lint(unittest.TestCase):
     def setUp(self):
         self.top = Path(self.enterContext(tempfile.TemporaryDirectory())) / "clone"
         self.env = {name: value for name, value in os.environ.items()
-                    if not name.startswith(("GIT_", "MAKE", "BUILD", "DEEP"))}
+                    if not name.startswith(("GIT_", "MAKE", "BUILD", "DEEP", "ANALYZER"))}
         self.env.setdefault("PINNED", str(TREE / os.environ.get("BUILD", "build") / "pinned"))
         self.write({**OLD, "Makefile": MAKEFILE, ".gitignore": "/build/\n"})
         for name in COPIED:
@@ -140,6 +140,12 @@ class Lint(unittest.TestCase):
             self.assertEqual(self.lint_with_all_linters(self.top / name)[0], 0, change)
             self.write(change)
             self.assertIn(f"FAIL  {linter}: {name}", self.lint(self.top / name)[1], change)
+
+    def test_a_pass_without_the_analyzer_does_not_count_with_it(self):
+        self.write({"a.c": "int a_share(int k)\n{\n\tint parts = 0;\n\n\treturn k / parts;\n}\n"})
+        self.assertIn("FAIL  clang-tidy: a.c", self.lint_with_all_linters()[1])
+        self.assertEqual(self.lint(ANALYZER="off")[0], 0)
+        self.assertIn("FAIL  clang-tidy: a.c", self.lint()[1])
 
     def calls_of_linter(self, status=0, **env):
         self.write({"tools/pinned": "#!/bin/sh\necho build/noting\n", "build/noting": NOTING,
