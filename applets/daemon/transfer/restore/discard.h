@@ -5,7 +5,7 @@
  * since the node's last report. So the job makes all its checks before it deletes anything:
  *
  * - Nothing is deleted that a running container uses, or that contains a mount point.
- * - The volume's present content is deleted only if its version counter is the one that the
+ * - The volume's present content is deleted only if it has the version counter that the
  *   managers gave. A user's folder must also be provably unchanged since the counter was written.
  * - If the managers list paths, as for a prune, the job fails if one of the paths has changed.
  */
