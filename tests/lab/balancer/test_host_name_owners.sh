@@ -34,7 +34,7 @@ check "defaults" sb 1 swarm update --route-defaults trust=0.0.0.0/0,::/0,respons
 check "  which info shows" has 'Route Defaults: trust=.*,access-log=json$' sb 1 info
 check "  let a router trust a proxy" eventually 10 has 'X-Real-IP: 203.0.113.9' ask 2 router.test -H 'X-Forwarded-For: 203.0.113.9'
 check "  limit its time" has backend_timeout ask 2 'router.test/sleep?50'
-check "  and log" eventually 10 has backend_timeout x 2 cat /run/swarmbox/netmap.json.access
+check "  and log" eventually 10 has backend_timeout sb 1 service logs --requests staging_web
 check "other defaults" sb 1 swarm update --route-defaults accept-proxy=0.0.0.0/0,::/0
 check "  read a PROXY header" eventually 10 has X-Name ask 2 router.test --haproxy-protocol
 check "no defaults" sb 1 swarm update --route-defaults ""
