@@ -141,13 +141,17 @@ block() {
 	mark=$(mark "$1") && x "$1" sh -c "cp $mark $mark.kept; mkfifo $mark.fifo && ln $mark.fifo $mark.new && mv $mark.new $mark"
 }
 unblock() { x "$1" sh -c "mv $(mark "$1").kept $(mark "$1") || rm $(mark "$1"); : 3<>$(mark "$1").fifo; rm $(mark "$1").fifo"; }
+# Only changed data starts a transfer.
+change() { x 1 touch "$(d 1 volume inspect -f '{{.Mountpoint}}' db.1)/changed"; }
 
 hold 2
+change
 examine 2 "the receiver of a volume has no capability" "0 filtered" "$SLOT $OUTPUT socket"
 check "  and only the slot's folder" has '^/var/lib/swarmbox/copies/[a-z0-9]{25}$' look 2 transfer root
 examine 1 "nor has its sender" "0 filtered" "$SLOT $OUTPUT socket"
 check "  which has only that folder, too" has '^/var/lib/swarmbox/copies/[a-z0-9]{25}$' look 1 transfer root
 block 1
+change
 x 2 systemctl stop hold
 examine 1 "before that, it may read any owner's files" "0 dac_override sys_chroot filtered" "$SLOT $OUTPUT socket"
 unblock 1
