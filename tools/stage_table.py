@@ -12,9 +12,9 @@ GATE = ("gate1", "gate2", "gate3", "gate4", "gate5")
 TIERS = ("check", *GATE, "hunt")
 CI = ("check", "gate1")  # what .ci/run runs
 # The minutes that these tiers may take, one after the other, on a clean clone with two cores.
-# CI must stay under 40 minutes even on a machine that is a third slower than the table's costs.
+# CI must stay under 40 minutes even on a machine that is a quarter slower than the table's costs.
 BUDGETS: dict[tuple[str, ...], int] = {
-    ("check",): 6, CI: 30, **{(part,): 60 for part in GATE if part not in CI}}
+    ("check",): 6, CI: 32, **{(part,): 60 for part in GATE if part not in CI}}
 CORES = 2
 LABS_PER_CORE = 4
 # The share of the time in which the cores have work. The rest goes to packages and the last labs.

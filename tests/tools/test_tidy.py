@@ -123,13 +123,13 @@ class Tidy(unittest.TestCase):
         self.write("tests/lab/web/test_a.sh", "")
         build = "build - build 60 120 - make\n"
         good = build + "lab-a gate4 web 10 10 - ENGINE=host lab a\n"
-        self.write("tests/stages.txt", good + "b gate1 code 9 3000 - x\nc hunt code ~9 ~99999 - x")
+        self.write("tests/stages.txt", good + "b gate1 code 9 3200 - x\nc hunt code ~9 ~99999 - x")
         self.assertEqual(self.tidy().returncode, 0)
         labs = "".join(f"lab-{n} gate2 web 3000 1 - ENGINE=host lab a\n" for n in range(10))
         for table, finding in [
                 (build, "no tier runs it"), (good + labs, "gate2 needs 62.5 minutes of 60"),
-                (good + "b gate1 code 9 3000 - x\nc check code 9 400 - x",
-                 "gate1 needs 31.5 minutes"),
+                (good + "b gate1 code 9 3200 - x\nc check code 9 400 - x",
+                 "gate1 needs 33.3 minutes"),
                 (good + "b gate3 code 3600 1 build x", "gate3 needs 61.0 minutes"),
                 (good + "b gate1 code ~1 1 - x", "measured cost"), (good + build, "twice"),
                 (good + "b gate2 code ~1 1 - x", "measured cost"),
